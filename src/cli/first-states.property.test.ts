@@ -57,7 +57,7 @@ async function verdictOf(flags: ReadFlags & { readonly model?: string }): Promis
   return verdict.valid;
 }
 
-/** What a remark names, as the shell gives it to the program. */
+/** Parses the flags that a hint recommends, as a shell would pass them. */
 function flagsIn(remark: string): ReadFlags & { readonly model?: string } {
   const words = [...remark.matchAll(/--(initial|model|values) (?:'([^']*)'|(\S+))/g)];
   const of = (name: string): readonly string[] =>
@@ -76,7 +76,7 @@ async function convertedVerdict(reading: Reading): Promise<unknown> {
   return (await judgeFile(output, { model, isHinting: false })).verdict.valid;
 }
 
-/** What a remark says that its flags do, and what they do. */
+/** Returns the outcome that a hint predicts for its flags, and the actual outcome. */
 async function outcomeOf(
   remark: string,
   named: { readonly model?: string },
@@ -95,7 +95,7 @@ async function outcomeOf(
   return { promised: [Number(of), Number(legal)], kept: [failed.size, failed.size - still] };
 }
 
-/** Of all models together: the few histories of one model may get no hint. */
+/** Counts the hints of all models, because the few histories of one model may produce none. */
 let hints = 0;
 
 describe.each(BEGUN_KINDS)('$model', (kind) => {
@@ -105,7 +105,7 @@ describe.each(BEGUN_KINDS)('$model', (kind) => {
     .map((seed) => begunHistory(kind, model, seed));
   const some = history.filter((operations) => operations.some(({ outcome }) => outcome === 'ok'));
 
-  test('what is converted with --initial gets the verdict that it has with --initial', async () => {
+  test('converting a history with --initial preserves the verdict of checking it with --initial', async () => {
     const states = fc.constantFrom('unknown', ...kind.states.map((state) => JSON.stringify(state)));
     await fc.assert(
       fc.asyncProperty(some, states, async (operations, initial) => {
@@ -119,7 +119,7 @@ describe.each(BEGUN_KINDS)('$model', (kind) => {
     );
   });
 
-  test('a hint at a flag is true', async () => {
+  test('the flag that a hint recommends produces the verdict that the hint predicts', async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(some, { minLength: 1, maxLength: 3 }),
@@ -140,7 +140,7 @@ describe.each(BEGUN_KINDS)('$model', (kind) => {
   });
 });
 
-test('the random histories got hints', () => {
+test('the random histories produced at least one hint', () => {
   expect(hints).toBeGreaterThan(0);
 });
 
@@ -149,7 +149,7 @@ const REGISTER: readonly (readonly [string, string | null, Json])[] = [
   ['read', null, '7'],
 ];
 
-test('a store that gives numbers back as texts is told, and --values text settles it', async () => {
+test('a history that returns numbers as strings gets a hint, and passes with --values text', async () => {
   const lines = REGISTER.flatMap(([f, , value], i) => [
     { index: 2 * i, time: 0, type: 'invoke', process: 1, f, value: f === 'read' ? null : value },
     { index: 2 * i + 1, time: 0, type: 'ok', process: 1, f, value },
@@ -157,8 +157,6 @@ test('a store that gives numbers back as texts is told, and --values text settle
   writeFileSync(file, lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
   const { verdict, remarks } = await judgeFile(file);
   expect(verdict.valid).toBe(false);
-  expect(remarks).toEqual([
-    'linearizable where a number and its text (7 and "7") are one value: --values text',
-  ]);
+  expect(remarks).toEqual([expect.stringContaining('--values text')]);
   expect(await verdictOf({ values: 'text' })).toBe(true);
 });

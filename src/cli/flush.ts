@@ -1,4 +1,4 @@
-/** Resolves when everything written to standard output and error has left: a pipe takes its time. */
+/** Resolves when stdout and stderr are flushed. Writes to a pipe are asynchronous. */
 export async function flushed(): Promise<void> {
   await Promise.all(
     [process.stdout, process.stderr].map(async (stream) => {
@@ -10,8 +10,8 @@ export async function flushed(): Promise<void> {
 }
 
 /**
- * Whoever reads us may stop reading (`gong check … | head`), a disk may be full, a terminal gone:
- * none of that may end a run, or take the place of its verdict.
+ * Ignores write errors on stdout and stderr. A closed pipe (`gong check … | head`), a full disk or
+ * a lost terminal must not end a run or replace its exit code.
  */
 export function tolerateLostOutput(): void {
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});

@@ -24,7 +24,7 @@ function gong(args: readonly string[], env: NodeJS.ProcessEnv = {}) {
 
 const NO_ENGINE = { DOCKER_HOST: 'unix:///nowhere/docker.sock' };
 
-test('an image that Gong does not have is refused before an engine is looked for', () => {
+test('an unknown image name is rejected before Gong connects to Docker', () => {
   const { status, stderr } = gong(['build', 'rfat'], NO_ENGINE);
   expect(status).toBe(64);
   expect(stderr).toMatch(/^GONG-E206 .*rfat\n.*raft, tools, etcd:3\.4, etcd:3\.5, .*reaper\n/);
@@ -34,7 +34,7 @@ test('an image that Gong does not have is refused before an engine is looked for
   });
 });
 
-test('without an engine it is said how to get one', () => {
+test('image commands exit with 75 and suggest a fix when Docker is unavailable', () => {
   for (const args of [['ls'], ['build', 'raft']]) {
     const { status, stdout, stderr } = gong(args, NO_ENGINE);
     expect([status, stdout]).toEqual([75, '']);
@@ -42,13 +42,13 @@ test('without an engine it is said how to get one', () => {
   }
 });
 
-test('the help names every image', () => {
+test('the help of gong image build lists every image', () => {
   const { stdout } = gong(['build', '--help']);
   for (const name of Object.keys(RECIPES)) expect(stdout).toContain(name);
 });
 
-test('for people an image has its tag, its size, and what it holds', () => {
-  const tools = { name: 'tools', about: 'what makes faults', isNew: false };
+test('the image table shows the tag, id, size and contents of each image', () => {
+  const tools = { name: 'tools', about: 'fault tools', isNew: false };
   const lines = imagesText({
     schema: 1,
     images: [
@@ -62,13 +62,13 @@ test('for people an image has its tag, its size, and what it holds', () => {
     ],
   }).split('\n');
   expect(lines[1]).toMatch(
-    /^tools +gong\/tools:5d41402abc4b +abababababab +11 MiB +what makes faults$/,
+    /^tools +gong\/tools:5d41402abc4b +abababababab +11 MiB +fault tools$/,
   );
-  expect(lines[2]).toMatch(/^raft +not made yet +what makes faults$/);
+  expect(lines[2]).toMatch(/^raft +not built +fault tools$/);
 });
 
-describe.runIf(hasEngine)('with an engine', () => {
-  test('what is there is listed with its tag and its digest, and not made again', async () => {
+describe.runIf(hasEngine)('with Docker', () => {
+  test('an existing image is listed with its tag and digest and is not rebuilt', async () => {
     const { tag, id } = await ensureImage(engineHere(), 'tools');
     const built = gong(['build', 'tools', '--json']);
     expect(built.status).toBe(0);
@@ -82,8 +82,8 @@ describe.runIf(hasEngine)('with an engine', () => {
     expect(listed.images).toContainEqual(json.images[0]);
   });
 
-  test('Ctrl-C ends a build, and nothing is left of it', async () => {
-    // Packages are asked of somebody who never answers: whenever the signal comes, the build is at it.
+  test('Ctrl-C aborts an image build and leaves no temporary files', async () => {
+    // The package proxy never responds, so the build is still downloading when the signal arrives.
     const waiting: Socket[] = [];
     const silent = createServer((socket) => void waiting.push(socket.on('error', () => {})));
     await once(silent.listen(0, '127.0.0.1'), 'listening');
@@ -96,7 +96,7 @@ describe.runIf(hasEngine)('with an engine', () => {
     try {
       const ended = once(child, 'close');
       for await (const line of createInterface({ input: child.stderr })) {
-        if (line.startsWith("tools: fetching Debian's")) child.kill('SIGINT');
+        if (/^tools: .*Debian/.test(line)) child.kill('SIGINT');
       }
       expect((await ended)[0]).toBe(130);
       expect(await readdir(place)).toEqual([]);

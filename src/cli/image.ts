@@ -11,32 +11,31 @@ import { formatTable } from '../report/text/table.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import { onSignals } from '../lib/processes/signals.ts';
 
-/** The options of `gong image build` as the parser gives them. */
 export interface ImageBuildFlags {
   readonly from?: ImageSource;
   readonly fresh?: boolean;
   readonly json?: boolean;
 }
 
-/** What `gong image build --json` and `gong image ls --json` print. */
+/** The output of `gong image build --json` and `gong image ls --json`. */
 export interface ImagesJson {
   readonly schema: 1;
   readonly images: readonly {
     readonly name: string;
     readonly about: string;
-    /** Null when the engine does not have it, as it would be made now. */
+    /** Null if Docker does not have the current version of the image. */
     readonly tag: string | null;
     readonly id: string | null;
     readonly sizeBytes: number | null;
-    /** True when this command made it. */
+    /** True if this command built the image. */
     readonly isNew: boolean;
   }[];
 }
 
 /**
- * `gong image build`: makes what a run in containers needs, beforehand.
+ * `gong image build`: builds the images that container runs need.
  *
- * @param names - all when there is none
+ * @param names - an empty list selects all images
  * @throws UserError
  */
 export async function imageBuildVerb(
@@ -45,7 +44,7 @@ export async function imageBuildVerb(
 ): Promise<ExitCode> {
   const wanted = names.length === 0 ? allNames() : [...new Set(names.map(imageNamed))];
   const engine = await connectEngine();
-  using signals = onSignals('no further image is made');
+  using signals = onSignals('no more images will be built');
   const made: Image[] = [];
   try {
     for (const name of wanted) {
@@ -56,7 +55,7 @@ export async function imageBuildVerb(
         onProgress: (line) => void process.stderr.write(`${line}\n`),
       });
       made.push(image);
-      process.stderr.write(`${name}: ${image.isNew ? 'made' : 'was there'}\n`);
+      process.stderr.write(`${name}: ${image.isNew ? 'built' : 'up to date'}\n`);
     }
   } catch (error) {
     if (signals.exit === undefined) throw error;
@@ -66,7 +65,7 @@ export async function imageBuildVerb(
   return signals.exit ?? EXIT.pass;
 }
 
-/** `gong image ls`: which images there are, and which of them the engine has. */
+/** `gong image ls`: lists Gong's images and whether each is built. */
 export async function imageListVerb(flags: { readonly json?: boolean }): Promise<ExitCode> {
   const engine = await connectEngine();
   const found = await Promise.all(allNames().map((name) => findImage(engine, name)));
@@ -97,17 +96,16 @@ async function print(
   process.stdout.write(isJson ? `${JSON.stringify(json)}\n` : imagesText(json));
 }
 
-/** For people. */
 export function imagesText({ images }: ImagesJson): string {
   const rows = images.map(({ name, about, tag, id, sizeBytes }) => [
     name,
-    tag ?? 'not made yet',
+    tag ?? 'not built',
     id === null ? '' : id.replace(/^sha256:/, '').slice(0, 12),
     sizeBytes === null ? '' : `${(sizeBytes / 2 ** 20).toFixed(0)} MiB`,
     about,
   ]);
-  const table = formatTable([['IMAGE', 'TAG', 'ID', 'SIZE', 'WHAT IT HOLDS'], ...rows]);
+  const table = formatTable([['IMAGE', 'TAG', 'ID', 'SIZE', 'CONTENTS'], ...rows]);
   const hint =
-    'A run in containers makes those that it needs, gong image build does it beforehand.';
+    'Container runs build missing images on demand. To build them in advance, run gong image build.';
   return [...table, ...(images.some(({ id }) => id === null) ? ['', hint] : []), ''].join('\n');
 }

@@ -15,7 +15,7 @@ function fileOf(name: string, text: string): string {
   return file;
 }
 
-/** Operations that complete one after the other. */
+/** Formats sequential, non-overlapping operations as EDN. */
 function edn(
   ...operations: readonly (readonly [f: string, asked: string, done: string])[]
 ): string {
@@ -59,7 +59,7 @@ test.each<[string, string, boolean, JudgeOptions]>([
     { model: 'txn-kv', reading: { nil: 'unknown' } },
   ],
 ])(
-  '%s is judged by its completions, and the same in every format',
+  'the Jepsen history %s is checked by its completion values, with the same verdict in every format',
   async (name, text, valid, options) => {
     const file = fileOf(`${name}.edn`, text);
     expect((await judgeFile(file, options)).verdict.valid).toBe(valid);
@@ -73,7 +73,7 @@ test.each<[string, string, boolean, JudgeOptions]>([
   },
 );
 
-test("a model of one's own knows what a write was answered, which is no other value", async () => {
+test('a custom model receives the result of a write separately from its argument', async () => {
   const model = fileOf(
     'list.ts',
     `export const model = {

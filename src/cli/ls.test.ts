@@ -51,7 +51,7 @@ function shownIn(
     .split('\n');
 }
 
-test('a pipe gets every column, however wide', () => {
+test('gong ls prints every column to a pipe, regardless of width', () => {
   const [head, run, crashed] = shownIn(undefined);
   expect(head?.split(/ {2,}/)).toEqual(
     'started (UTC),verdict,exit,workload,target,nodes,nemesis,ok/s,p99,ran,seed,directory'.split(
@@ -75,7 +75,7 @@ test('a pipe gets every column, however wide', () => {
   expect(crashed).toContain('no end');
 });
 
-test('a terminal is kept to its width; verdict and directory are left to the last', () => {
+test('gong ls fits the terminal width and drops the verdict and directory columns last', () => {
   for (let columns = 12; columns < 200; columns++) {
     for (const line of shownIn(columns)) expect(line.length).toBeLessThanOrEqual(columns);
   }
@@ -84,12 +84,12 @@ test('a terminal is kept to its width; verdict and directory are left to the las
   expect(run).toMatch(/^INVALID .* run\/20261121T082207Z-7$/);
 });
 
-test('what files say cannot move the cursor', () => {
+test('gong ls removes control characters that come from run files', () => {
   // oxlint-disable-next-line no-control-regex -- control characters are what it is about
   expect(shownIn(undefined).join('')).not.toMatch(/[\u0000-\u001F]/);
 });
 
-test('what was set in a run stands below it on a terminal, and in a column of its own in a pipe', () => {
+test('gong ls shows settings below the run on a terminal, and as a column in a pipe', () => {
   const set = ['raft.fsync=never', 'workload.keys=2'];
   const runs = [{ ...RUN, set }, CRASHED];
   expect(shownIn(80, runs)[2]).toBe('  set raft.fsync=never workload.keys=2');
@@ -101,7 +101,7 @@ test('what was set in a run stands below it on a terminal, and in a column of it
   expect(crashed?.indexOf('results/')).toBe(run?.indexOf('results/'));
 });
 
-test('a run without operations proved nothing, and is not called valid', () => {
+test('gong ls does not show a run without operations as valid', () => {
   const [, empty, sound] = shownIn(undefined, [
     { ...RUN, valid: true, completed: 0 },
     { ...RUN, valid: true },

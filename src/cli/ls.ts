@@ -7,7 +7,6 @@ import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import { integerFlag } from '../experiments/run/flag-values.ts';
 import { coloured, type OutputStream } from '../report/text/coloured.ts';
 
-/** The options of `gong ls` as the parser gives them. */
 export interface ListFlags {
   readonly resultsDir: string;
   readonly limit: string;
@@ -16,7 +15,7 @@ export interface ListFlags {
 }
 
 /**
- * `gong ls`: the runs of a results directory, the newest first.
+ * `gong ls`: lists the runs in a results directory, newest first.
  *
  * @throws UserError (`usage`)
  */
@@ -40,7 +39,9 @@ interface Column {
   readonly title: string;
   readonly cell: (run: ListedRun) => string;
   readonly isNumber?: boolean;
-  /** Where the terminal is too narrow, those with the highest go first. */
+  /**
+   * On a narrow terminal, the columns with the highest value are dropped first; 0 is never dropped.
+   */
   readonly dispensable: number;
 }
 
@@ -63,14 +64,14 @@ const COLUMNS: readonly Column[] = [
   { title: 'seed', cell: ({ seed }) => seed ?? '?', isNumber: true, dispensable: 10 },
 ];
 
-/** Beside the verdict that it explains; most lists have no use for it. */
+/** This column is shown only if a listed run has a planted bug. */
 const PLANTED: Column = {
   title: 'planted bug',
   cell: ({ plantedBug }) => plantedBug ?? '',
   dispensable: 0,
 };
 
-/** On a terminal they have a line of their own: few of them would fit beside the others. */
+/** On a terminal, settings get a separate line instead, because they rarely fit in a column. */
 const SET: Column = { title: 'set', cell: ({ set }) => set.join(' '), dispensable: 0 };
 
 function directoryColumn(isTerminal: boolean, resultsDir: string): Column {
@@ -84,8 +85,8 @@ function directoryColumn(isTerminal: boolean, resultsDir: string): Column {
 }
 
 /**
- * A table. On a terminal it keeps to its width: columns that can be spared are left out, lines that are
- * still too long are cut, and directories are named from the results directory on. Elsewhere it is whole.
+ * Formats runs as a table. To fit a terminal, it drops optional columns, truncates long lines and
+ * shows paths relative to the results directory. Other streams get the complete table.
  */
 export function listText(
   runs: readonly ListedRun[],
@@ -145,14 +146,14 @@ function looked(line: string, run: ListedRun, stream: NodeJS.WritableStream): st
   return styleText(isBad ? 'red' : 'yellow', line, { stream });
 }
 
-/** The beginning of a line and its end tell most: the middle goes. */
+/** Truncates a line in the middle, because its start and end are the most informative. */
 function cut(line: string, width: number): string {
   if (line.length <= width) return line;
   const end = Math.floor((width - 1) / 2);
   return `${line.slice(0, width - 1 - end)}…${line.slice(line.length - end)}`;
 }
 
-/** An empty history is linearizable, and proves nothing. */
+/** An empty history is linearizable but proves nothing, so it is not shown as valid. */
 function verdictText({ valid, completed, isolation }: ListedRun): string {
   if (valid === true && completed === 0) return 'nothing';
   if (valid === null) return 'none';
@@ -177,7 +178,7 @@ function duration(ns: number | null): string {
   return ns === null ? '?' : formatDuration(ns);
 }
 
-/** Names come from files that anybody may have written. */
+/** Replaces control characters, because names come from untrusted files. */
 function oneLine(cell: string): string {
   // oxlint-disable-next-line no-control-regex -- control characters are what it is about
   return cell.replaceAll(/[\u0000-\u001F\u007F-\u009F]/g, '?').slice(0, 200);

@@ -1,6 +1,6 @@
 /**
- * The first module: whatever nobody caught ends with 70, since Node's own answer to an uncaught error
- * is 1, and 1 means "violation". Everything else is loaded after that is so.
+ * This module installs the handlers for uncaught errors before it loads anything else. They exit
+ * with 70, because Node's default exit code 1 means "violation".
  */
 import { EXIT } from '../lib/exit-codes.ts';
 import { stackOf } from '../lib/failure-message.ts';
@@ -9,7 +9,7 @@ import { printFailure } from '../report/text/print-failure.ts';
 import { endedTheProcess, isFromUserCode } from '../targets/file/user-code.ts';
 
 function die(error: unknown): void {
-  // The code of a target file: the run hears of it, and comes to an orderly end.
+  // The run handles errors from a target file and shuts down cleanly.
   if (isFromUserCode(error)) return;
   printFailure(error);
   if (process.argv.includes('--verbose')) process.stderr.write(stackOf(error));
@@ -18,7 +18,7 @@ function die(error: unknown): void {
 tolerateLostOutput();
 process.on('uncaughtException', die);
 process.on('unhandledRejection', die);
-// Such code may as well end the process, even with 1.
+// A target file may also call process.exit, even with code 1.
 process.on('exit', () => {
   const error = endedTheProcess();
   if (error === undefined) return;
@@ -26,7 +26,8 @@ process.on('exit', () => {
   process.exitCode = EXIT.usage;
 });
 
-// Started by the door as a child: when the door is killed, this ends; the cluster's guardian does the rest.
+// When the entry point runs this process as a child and is killed, this process exits too. The
+// cluster's watchdog then stops the nodes.
 process.on('disconnect', () => process.exit(EXIT.terminated));
 process.channel?.unref();
 

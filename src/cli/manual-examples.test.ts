@@ -14,23 +14,22 @@ import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { claimPorts } from '../clusters/local/ports.ts';
 import { type Block, blocksOf, manualPages, shownFile } from '../dev/testing/manual.ts';
 
-// Generous: a busy machine is no bug.
+// The timeouts allow for a busy machine.
 vi.setConfig({ testTimeout: 300_000, hookTimeout: 300_000 });
 
 const ROOT = path.resolve(import.meta.dirname, '../..');
 
 /**
- * Every block of commands runs in a shell of its own, as it is written, but for these rules:
+ * Each block of commands runs unchanged in its own shell, with these exceptions:
  *
- * - `gong run`, `nightly`, `compare`, `sweep` and `bench` get `--dry-run`: the real parser and planner take it, and
- *   nothing is started; `gong init` does no first run. So do commands that name Docker or a store that runs already, and
- *   `gong stale --read-modes`.
- * - `gong image` finds no Docker engine, and must say so (75) after it has understood its flags.
- * - `gong target fetch` gets `--dry-run` as well.
- * - `npm`, and what `npx` runs beside Gong, do nothing: the script, or the tool, must exist.
- * - Ports of nodes are free ones, and `/tmp` is a directory of the test.
+ * - `gong run`, `nightly`, `compare`, `sweep`, `bench`, `target fetch` and `stale --read-modes` get
+ *   `--dry-run`, so they are parsed and planned but start nothing. `gong init` skips its first run.
+ * - `gong image` finds no Docker engine and must exit with 75 after parsing its flags.
+ * - `npm` and other `npx` tools do not run, but the script or tool must exist.
+ * - Node ports are replaced by free ports, and `/tmp` by the test's directory.
  *
- * Each command ends with 0, or as its comment says (`# exit 1`); a search for a planted bug finds it, and ends with 1.
+ * Each command must exit with 0, or with the code in its comment (`# exit 1`). A search for a
+ * planted bug must exit with 1.
  */
 const SHORTENED = `
 gong() {
@@ -57,7 +56,7 @@ ended() {
 }
 `;
 
-/** What readers have when they come to a page. */
+/** The input files that the manual assumes a reader already has. */
 const BROUGHT = {
   'history.edn':
     '{:process 0, :type :invoke, :f :write, :value 1}\n{:process 0, :type :ok, :f :write, :value 1}\n',
@@ -66,7 +65,7 @@ const BROUGHT = {
 };
 
 const blocks = manualPages().flatMap((page) => blocksOf(page));
-/** Files that readers are to save, by name. */
+/** The files that the manual asks readers to save. */
 const shown = blocks.flatMap(({ file, text }) => (file === undefined ? [] : [{ file, text }]));
 let directory = '';
 
@@ -87,7 +86,7 @@ function shell(script: string): Promise<Ended> {
   });
 }
 
-/** The commands of a block, each on a line of its own; of a workflow those that it runs. */
+/** Returns the commands of a shell block, or the `run` steps of a workflow block. */
 function commandsOf({ language, file, text }: Block): readonly string[] {
   if (file !== undefined || !['sh', 'yaml'].includes(language)) return [];
   const lines = text.replaceAll(/\\\n\s*/g, '').split('\n');
@@ -115,12 +114,12 @@ async function run(commands: readonly string[]): Promise<Ended> {
   return await shell(script);
 }
 
-/** Run directories are named by the time. */
+/** Masks the timestamps in the names of run directories. */
 const withoutTime = (text: string): string => text.replaceAll(/\d{8}T\d{6}Z/g, 'TIME');
 
 beforeAll(async () => {
   directory = realpathSync(mkdtempSync(path.join(tmpdir(), 'gong-manual-')));
-  // As in a clone, where some commands belong.
+  // Some commands must run in a clone of the repository.
   for (const name of ['node_modules', 'package.json', 'src']) {
     symlinkSync(path.join(ROOT, name), path.join(directory, name));
   }
@@ -129,7 +128,7 @@ beforeAll(async () => {
     writeFileSync(path.join(directory, name), text);
     if (name.endsWith('.sh')) chmodSync(path.join(directory, name), 0o755);
   }
-  // `results/latest`, with faults to repeat. Whether it proves enough does not matter here.
+  // This run creates `results/latest` with faults to replay. Its sanity checks need not pass.
   const begun = await shell(
     '"$NODE" "$DOOR" run --nodes 3 --duration 5s --nemesis kill:one --nemesis-interval 2s',
   );
@@ -137,7 +136,7 @@ beforeAll(async () => {
 });
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-/** What is wrong with the commands of a page, and with what it says that they print. */
+/** Returns the commands of a page that fail, and the documented output that they do not print. */
 async function problemsOf(page: string): Promise<readonly string[]> {
   const problems: string[] = [];
   let printed: string | undefined;
@@ -152,23 +151,23 @@ async function problemsOf(page: string): Promise<readonly string[]> {
     const commands = commandsOf(block);
     if (commands.length === 0) continue;
     const { code, stdout, stderr } = await run(commands);
-    if (code !== 0) problems.push(`${place} ended with ${String(code)}: ${stderr}`);
-    // What a run would print is not known from its plan.
+    if (code !== 0) problems.push(`${place} exited with ${String(code)}: ${stderr}`);
+    // A dry run does not print the output of a real run.
     const isPlanned = commands.some((command) => /gong (run|bench)\b/.test(command));
     printed = isPlanned ? undefined : withoutTime(stdout);
   }
   return problems;
 }
 
-test.each(manualPages())('every command in %s works, and prints what is shown', async (page) => {
+test.each(manualPages())('every command in %s works and prints the documented output', async (page) => {
   expect(await problemsOf(page)).toEqual([]);
 });
 
-test('no two pages show different files of one name', () => {
+test('no two manual pages show different files with the same name', () => {
   expect(new Set(shown.map(({ file }) => file)).size).toBe(shown.length);
 });
 
-/** Files that the compiler checks; whoever copies them has them elsewhere. */
+/** Maps each TypeScript example in the manual to its type-checked copy. */
 const COMPILED = {
   'my-target.ts': 'src/targets/testdata/my-target.ts',
   'my-cluster.ts': 'src/targets/testdata/my-cluster.ts',
@@ -181,7 +180,7 @@ const COMPILED = {
   'check-account.ts': 'checker/testing/examples/check-account.ts',
 };
 
-test('every piece of TypeScript is a file that the compiler checks', () => {
+test('every TypeScript example in the manual matches a type-checked file', () => {
   const pieces = blocks.filter(({ language }) => language === 'ts');
   expect(new Set(pieces.map(({ file }) => file))).toEqual(new Set(Object.keys(COMPILED)));
   for (const [name, file] of Object.entries(COMPILED)) {
@@ -192,23 +191,23 @@ test('every piece of TypeScript is a file that the compiler checks', () => {
   }
 });
 
-test('the target that people copy is short', () => {
+test('the example target file has at most 60 lines', () => {
   expect(shownFile('my-target.ts').trimEnd().split('\n').length).toBeLessThanOrEqual(60);
 });
 
-test('the examples of the checker print what its page says', async () => {
+test('the checker examples print the documented output', async () => {
   const said = vi.spyOn(console, 'log').mockImplementation(() => {});
   await import('../../checker/testing/examples/stale-read.ts');
   await import('../../checker/testing/examples/check-account.ts');
   await import('../../checker/testing/examples/lost-update.ts');
   expect(said.mock.calls).toEqual([
-    [false, expect.stringContaining('returned 1, but 2')],
+    [false, expect.stringMatching(/\b1\b.*\b2\b/)],
     [[]],
     [false, 'lost-update'],
   ]);
 });
 
-test('every piece of JSON can be read', () => {
+test('every JSON example in the manual parses', () => {
   const pieces = blocks.filter(({ language }) => /^jsonl?$/.test(language));
   expect(pieces.length).toBeGreaterThan(2);
   for (const { text } of pieces) expect(() => JSON.parse(text)).not.toThrow();

@@ -20,7 +20,7 @@ function gong(...args: readonly string[]) {
 const all = [...nemeses.values()];
 
 describe('gong nemeses', () => {
-  test('prints every kind that the code has, and of one its shapes with what they must show', () => {
+  test('lists every fault kind, and the shapes and required evidence of a named kind', () => {
     const { status, stdout } = gong('nemeses');
     expect(status).toBe(0);
     expect(stdout).toBe(describeNemeses(all, CLUSTERS));
@@ -47,12 +47,12 @@ describe('gong nemeses', () => {
     });
   });
 
-  test('says which cluster can do a kind: each that gives the control it needs', () => {
+  test('lists a cluster for a fault kind if the cluster has the required capability', () => {
     const json = nemesesAsJson(all, CLUSTERS);
     expect(
       Object.fromEntries(json.nemeses.map(({ kind, clusters }) => [kind, clusters])),
     ).toMatchObject({
-      // One for each sort of control.
+      // The list has one fault kind per capability.
       partition: ['local', 'docker', 'sim'],
       kill: ['local', 'docker', 'sim'],
       damage: ['local', 'docker'],
@@ -72,7 +72,7 @@ describe('gong nemeses', () => {
     expect(fewer).not.toContain('ENDPOINTS');
   });
 
-  test('tells the same as JSON', () => {
+  test('--json prints the same fault kinds and shapes as the table', () => {
     const { status, stdout } = gong('nemeses', '--json');
     expect(status).toBe(0);
     const json = JSON.parse(stdout) as NemesesJson;
@@ -94,29 +94,29 @@ describe('gong run --schedule', () => {
     return { file, ...gong('run', '--dry-run', '--json', '--schedule', file, ...args) };
   }
 
-  test('shows whom it will hit, and its dry run is a schedule again', () => {
+  test('a dry run lists the affected nodes, and its JSON output is itself a valid schedule', () => {
     const { status, stdout, stderr, file } = scheduled([kill]);
     expect(status).toBe(0);
-    expect(stderr).toContain('1. kill:one on n2 at 5.000 s for 2.00 s');
+    expect(stderr).toMatch(/kill:one .*n2 .*5\.000 s .*2\.00 s/);
     writeFileSync(file, `\uFEFF${stdout}`, 'utf16le');
     expect(gong('run', '--dry-run', '--json', '--schedule', file).stdout).toBe(stdout);
   });
 
   test.each<[string, object, readonly string[], string]>([
     ['with --nemesis', kill, ['--nemesis', 'kill'], 'GONG-E121'],
-    ['that is no schedule', { ...kill, at: 'soon' }, [], 'GONG-E122'],
-    ['of an unknown kind', { ...kill, kind: 'flood' }, [], 'GONG-E123'],
-    ['of what the cluster cannot do', kill, ['--endpoints', 'http://h:1,http://h:2'], 'GONG-E124'],
-    ['of nodes that are not there', kill, ['--nodes', '1'], 'GONG-E125'],
-    ['that does not fit into the run', kill, ['--duration', '6s'], 'GONG-E126'],
-  ])('%s is usage: 64, with why and fix', (_, fault, args, code) => {
+    ['with an invalid time', { ...kill, at: 'soon' }, [], 'GONG-E122'],
+    ['with an unknown fault kind', { ...kill, kind: 'flood' }, [], 'GONG-E123'],
+    ['with a fault that the cluster does not support', kill, ['--endpoints', 'http://h:1,http://h:2'], 'GONG-E124'],
+    ['with an unknown node', kill, ['--nodes', '1'], 'GONG-E125'],
+    ['that is longer than the run', kill, ['--duration', '6s'], 'GONG-E126'],
+  ])('a schedule %s is a usage error with a reason and a fix', (_, fault, args, code) => {
     const { status, stderr } = scheduled([fault], ...args);
     expect(stderr).toContain(code);
     expect(stderr).toMatch(/\n {2}why {3}.+\n {2}fix {3}.+/);
     expect(status).toBe(64);
   });
 
-  test('takes scripts only that are there', () => {
+  test('a schedule with a missing script is rejected', () => {
     const exec = { kind: 'exec', shape: './no-such-script.sh', at: '5s', duration: '2s' };
     expect(scheduled([exec])).toMatchObject({
       status: 64,

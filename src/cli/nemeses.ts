@@ -6,15 +6,15 @@ import { CLUSTERS, type ClusterKind } from '../experiments/run/clusters.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import { oneOf } from '../experiments/run/flag-values.ts';
 
-/** The options of `gong nemeses` as the parser gives them. */
 export interface NemesesFlags {
   readonly json?: boolean;
 }
 
 /**
- * `gong nemeses`: what may be broken, and where; of one kind, whom it may hit and what a run asks to see of it.
+ * `gong nemeses`: lists the fault kinds and the clusters that support them, or the shapes and
+ * required evidence of one kind.
  *
- * @throws UserError (`usage`, GONG-E063) when there is no such kind
+ * @throws UserError (`usage`, GONG-E063) for an unknown kind
  */
 export function nemesesVerb(kind: string | undefined, flags: NemesesFlags): ExitCode {
   if (kind !== undefined) oneOf('gong nemeses', kind, nemeses.keys());
@@ -30,11 +30,11 @@ export function nemesesVerb(kind: string | undefined, flags: NemesesFlags): Exit
 
 type Clusters = ReadonlyMap<string, ClusterKind>;
 type ShapeFacts = Pick<NemesisShape, 'shape' | 'about' | 'nodesMin' | 'hitsLeader'> & {
-  /** Names. */
+  /** The names of the observations that prove that the fault took effect. */
   readonly evidence: readonly string[];
 };
 
-/** What `gong nemeses --json` prints. */
+/** The output of `gong nemeses --json`. */
 export interface NemesesJson {
   readonly schema: 1;
   readonly clusters: readonly {
@@ -46,15 +46,14 @@ export interface NemesesJson {
     readonly kind: string;
     readonly about: string;
     readonly requires: Capability;
-    /** Those that can do it. */
+    /** The clusters that support this fault kind. */
     readonly clusters: readonly string[];
-    /** True when the word behind the colon is the user's own, such as the path of a script. */
+    /** True if the user supplies the text after the colon, such as a script path. */
     readonly takesOwnWord: boolean;
     readonly shapes: readonly ShapeFacts[];
   }[];
 }
 
-/** All that the code says of them. */
 export function nemesesAsJson(all: readonly Nemesis[], clusters: Clusters): NemesesJson {
   return {
     schema: 1,
@@ -82,7 +81,7 @@ function capable(requires: Nemesis['requires'], clusters: Clusters): readonly st
     .map(([name]) => name);
 }
 
-/** For people: a line for each kind. */
+/** Formats a table with one row per fault kind. */
 export function describeNemeses(all: readonly Nemesis[], clusters: Clusters): string {
   const names = [...clusters.keys()];
   const rows = all.map(({ kind, requires, about }) => {
@@ -90,7 +89,7 @@ export function describeNemeses(all: readonly Nemesis[], clusters: Clusters): st
     return [kind, ...names.map((name) => (able.includes(name) ? 'yes' : '-')), about];
   });
   const table = formatTable([
-    ['NEMESIS', ...names.map((name) => name.toUpperCase()), 'WHAT IT DOES'],
+    ['NEMESIS', ...names.map((name) => name.toUpperCase()), 'DESCRIPTION'],
     ...rows,
   ]);
   return [
@@ -98,24 +97,24 @@ export function describeNemeses(all: readonly Nemesis[], clusters: Clusters): st
     '',
     ...[...clusters].map(([name, { about }]) => `${name}: ${about}`),
     '',
-    'gong nemeses partition shows whom it may hit, its shapes, and what a run must see of each.',
-    'gong run --nemesis partition:halves,kill takes kinds, or kinds with a shape.',
+    'To see the shapes of a fault and the evidence that each requires: gong nemeses partition',
+    'To select faults by kind or by kind:shape: gong run --nemesis partition:halves,kill',
     '',
   ].join('\n');
 }
 
-/** For people: a line for each shape of the kinds. */
+/** Formats a table with one row per fault shape. */
 export function describeShapes(kinds: readonly Nemesis[], clusters: Clusters): string {
   return kinds
     .flatMap(({ kind, about, requires, shapes }) => [
       `${kind}: ${about}`,
-      `where: ${capable(requires, clusters).join(', ')}`,
+      `clusters: ${capable(requires, clusters).join(', ')}`,
       '',
       ...(shapes.length === 0
-        ? [`gong run --nemesis ${kind}:WORD takes a word of your own.`]
+        ? [`gong run --nemesis ${kind}:ARG takes a custom argument.`]
         : [
             ...formatTable([
-              ['SHAPE', 'NODES', 'MUST SHOW', 'WHOM IT HITS, OR HOW'],
+              ['SHAPE', 'NODES', 'EVIDENCE', 'DESCRIPTION'],
               ...shapes.map(({ shape, nodesMin, evidence, about: what }) => [
                 `${kind}:${shape}`,
                 `${nodesMin}+`,
@@ -124,7 +123,7 @@ export function describeShapes(kinds: readonly Nemesis[], clusters: Clusters): s
               ]),
             ]),
             '',
-            `gong run --nemesis ${kind} draws among them, --nemesis ${kind}:${shapes[0]?.shape} names one.`,
+            `gong run --nemesis ${kind} picks shapes at random; --nemesis ` + `${kind}:${shapes[0]?.shape} selects one.`,
           ]),
       '',
     ])

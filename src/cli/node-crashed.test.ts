@@ -5,7 +5,7 @@ import path from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { PlantedFaults } from '../targets/testing/small-store.ts';
 
-// Generous: a busy machine is no bug.
+// The timeout allows for a busy machine.
 vi.setConfig({ testTimeout: 120_000 });
 
 const ROOT = path.resolve(import.meta.dirname, '../..');
@@ -13,13 +13,16 @@ const DOOR = path.join(ROOT, 'src/cli/gong.mjs');
 const STORE = path.join(ROOT, 'src/targets/testing/small-store-main.ts');
 const EXAMPLE = readFileSync(path.join(ROOT, 'src/targets/testdata/my-target.ts'), 'utf8');
 
-/** A directory of a user, whose own store Gong starts; and `gong` run there. */
+/**
+ * Creates a project whose target file launches a store, and returns a function that runs `gong`
+ * there.
+ */
 function place(planted: PlantedFaults) {
   const directory = mkdtempSync(path.join(tmpdir(), 'gong-crashed-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   const command = `[${JSON.stringify(STORE)}, String(clientPort), ${JSON.stringify(JSON.stringify(planted))}]`;
   const launch = `launch: ({ clientPort }) => ({ command: process.execPath, args: ${command} }),`;
-  const source = EXAMPLE.replace('  // What its', `  ${launch}\n  // What its`);
+  const source = EXAMPLE.replace('  functions:', `  ${launch}\n  functions:`);
   writeFileSync(path.join(directory, 'my-target.ts'), source);
   const gong = (words: string) =>
     new Promise<{ readonly status: unknown; readonly stdout: string }>((resolve) => {
@@ -33,7 +36,7 @@ function place(planted: PlantedFaults) {
 
 const RUN = 'run --target ./my-target.ts --nodes 1 --duration 3s';
 
-test('a node that ends by itself fails the run with 6, wherever its result is looked at', async () => {
+test('a node crash gives exit code 6 and appears in every report of the run', async () => {
   const { gong, read } = place({ dieAfter: 50, serviceMs: 5 });
   const run = await gong(RUN);
   expect(run.status).toBe(6);
@@ -54,7 +57,7 @@ test('a node that ends by itself fails the run with 6, wherever its result is lo
   expect(json).toMatchObject({ exit: 6, meaning: 'node crashed', unexpectedExits: [crash] });
 });
 
-test('a violation beats the crash, which is told all the same', async () => {
+test('a violation takes precedence over a node crash, and both are reported', async () => {
   const { gong } = place({ dieAfter: 200, loseEvery: 2 });
   const run = await gong(`${RUN} --json`);
   expect(run.status).toBe(1);

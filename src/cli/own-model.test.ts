@@ -43,19 +43,19 @@ test.each([
   [ACCOUNT, 'bank-account', true],
   [QUEUE, 'bounded-queue', false],
   [LIMITER, 'rate-limiter', true],
-])('%s is judged by the example %s: %s', async (file, model, valid) => {
+])('%s checked with the example model %s gives valid=%s', async (file, model, valid) => {
   const { verdict } = await judgeBy(file, `${EXAMPLES}/${model}.ts`, LIMITS);
   expect(verdict).toMatchObject({ valid, model });
 });
 
-test('how much of the file was read is told while it is judged', async () => {
+test('checking with a custom model reports read progress', async () => {
   const read: number[] = [];
   const onRead = ({ position }: { readonly position: number }): void => void read.push(position);
   await judgeBy(ACCOUNT, `${EXAMPLES}/bank-account.ts`, { ...LIMITS, onRead });
   expect(read[0]).toBeGreaterThan(0);
 });
 
-/** A model that does something in `balance`. */
+/** Writes a model that runs the given code for `balance` operations. */
 function withBalance(name: string, code: string): string {
   return fileOf(
     `${name}.mjs`,
@@ -68,21 +68,21 @@ test.each([
   [
     'throws',
     'throw new Error("no idea")',
-    /account\.csv:5: the model wrong/,
-    /step throws: no idea \(balance\)/,
+    /account\.csv:5: .*wrong/,
+    /no idea.*balance/,
   ],
-  ['loops', 'for (;;);', /account\.csv, event 7: the model/, /did not answer within 0\.3 s/],
-  ['exits', 'process.exit(0)', /account\.csv, event 7: the model/, /ended the thread/],
+  ['loops', 'for (;;);', /account\.csv, event 7: /, /0\.3 s/],
+  ['exits', 'process.exit(0)', /account\.csv, event 7: /, /thread/],
   [
-    'says-nothing',
+    'returns-nothing',
     'return',
-    /account\.csv:5: the model wrong/,
-    /returns undefined, expected an array/,
+    /account\.csv:5: .*wrong/,
+    /undefined.*array/,
   ],
 ])(
-  'a model that %s is told with the operation that did it, and is no verdict',
+  'a custom model that %s gives an error with the offending operation instead of a verdict',
   async (name, code, what, why) => {
-    // The others answer, however long the machine does something else meanwhile.
+    // Only the looping model gets a short timeout, so that a busy machine cannot fail the others.
     const limits = name === 'loops' ? { ...LIMITS, answerLimitNs: 300_000_000 } : LIMITS;
     await expect(judgeBy(ACCOUNT, withBalance(name, code), limits)).rejects.toMatchObject({
       code: 'GONG-E109',
@@ -93,26 +93,26 @@ test.each([
 );
 
 test.each([
-  ['nothing.mjs', 'export {}', 'GONG-E266', /exports neither/],
+  ['nothing.mjs', 'export {}', 'GONG-E266', /export/],
   [
     'part.mjs',
     'export const model = { name: "a" }',
     'GONG-E266',
-    /no functions, no initial, no step/,
+    /functions.*initial.*step/,
   ],
   [
     'misspelt.mjs',
     'export const model = { name: "a", functions: ["f"], initial: 0, step() {}, isReadonly() {} }',
     'GONG-E266',
-    /isReadonly is not known/,
+    /isReadonly/,
   ],
   ['broken.mjs', 'export const model = {', 'GONG-E265', /Unexpected/],
-])('%s is no model, and why', async (name, text, code, why) => {
+])('the invalid model file %s is rejected with a reason', async (name, text, code, why) => {
   const judged = judgeBy(ACCOUNT, fileOf(name, text), LIMITS);
   await expect(judged).rejects.toMatchObject({ code, why: expect.stringMatching(why) });
 });
 
-test('keyOf says which operations are on one object', async () => {
+test('the keyOf function of a custom model partitions the history by object', async () => {
   const model = fileOf(
     'accounts.ts',
     `import type { OwnModel } from 'gong/checker';

@@ -7,7 +7,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { type PlantedFaults, startSmallStore } from '../targets/testing/small-store.ts';
 import { shownFile } from '../dev/testing/manual.ts';
 
-// Generous: a busy machine is no bug.
+// The timeout allows for a busy machine.
 vi.setConfig({ testTimeout: 120_000 });
 
 const ROOT = path.resolve(import.meta.dirname, '../..');
@@ -15,7 +15,7 @@ const DOOR = path.join(ROOT, 'src/cli/gong.mjs');
 const STORE = path.join(ROOT, 'src/targets/testing/small-store-main.ts');
 const EXAMPLE = shownFile('my-target.ts');
 
-/** A directory outside of the project, with files of a user in it. */
+/** Creates a temporary project directory with the given files. */
 function place(files: Readonly<Record<string, string>>) {
   const directory = realpathSync(mkdtempSync(path.join(tmpdir(), 'gong-own-')));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
@@ -26,7 +26,7 @@ function place(files: Readonly<Record<string, string>>) {
   return directory;
 }
 
-/** Not `spawnSync`: the store that it talks to may live in this process. */
+/** Runs `gong run` asynchronously, because the store may be running in this process. */
 async function gong(directory: string, args: readonly string[]) {
   const child = spawn(process.execPath, [DOOR, 'run', ...args], {
     cwd: directory,
@@ -47,23 +47,25 @@ async function store(planted: PlantedFaults = {}) {
 }
 
 const RUN = ['--target', './my-target.ts', '--duration', '1s'];
-/** For one that must prove something, though the machine may stand still for seconds. */
+/**
+ * A run that must pass its sanity checks needs enough time to survive stalls of several seconds.
+ */
 const RUN_LONGER = RUN.with(3, '10s');
-/** Such a run leaves the machine to others: its clients wait more than they work. */
+/** A slow store keeps the CPU usage of long runs low. */
 const UNHURRIED: PlantedFaults = { serviceMs: 20 };
 
-test('the example of the manual, in a directory of its own, judges a store that runs already', async () => {
+test('the example target file from the manual tests a running store from another directory', async () => {
   const directory = place({ 'my-target.ts': EXAMPLE });
   const sound = await store(UNHURRIED);
   for (let round = 1; round <= 2; round++) {
-    // The second run finds the keys of the first one there, and must not take them for its own.
+    // The second run must not be confused by the keys that the first run left in the store.
     const run = await gong(directory, [...RUN_LONGER, '--endpoints', sound.url]);
     expect(run).toMatchObject({ status: 0, stdout: expect.stringContaining('LINEARIZABLE') });
   }
 });
 
-test('a target with a launch is started, killed and judged on this machine', async () => {
-  // The store of the manual's example: it is called with --port PORT, and more.
+test('Gong starts, kills and checks a local store whose target file defines launch', async () => {
+  // The manual's example starts its store with the port as the first argument.
   const program = `#!/bin/sh\nexec '${process.execPath}' '${STORE}' "\${1#*=}" '${JSON.stringify(UNHURRIED)}'\n`;
   const directory = place({
     'my-target.ts': EXAMPLE,
@@ -80,14 +82,14 @@ test('a target with a launch is started, killed and judged on this machine', asy
   expect(JSON.parse(run.stdout)).toMatchObject({ exit: 0, verdict: { valid: true } });
 });
 
-test('what a target file launches lies beside it, wherever gong is started; else both places are named', async () => {
+test('a launch path is resolved relative to the target file, and the error names both directories', async () => {
   const planted = JSON.stringify(JSON.stringify(UNHURRIED));
   const launching = (program: string): string =>
     EXAMPLE.replace(
-      '  // What its',
+      '  functions:',
       `launch: ({ clientPort }) => ({
         command: process.execPath, args: ['./${program}', String(clientPort), ${planted}],
-      }),\n  // What its`,
+      }),\n  functions:`,
     );
   const folder = place({
     'my-target.ts': launching('store.mjs'),
@@ -101,12 +103,12 @@ test('what a target file launches lies beside it, wherever gong is started; else
   expect(found.stdout, found.stderr).toContain('LINEARIZABLE');
   const { status, stderr } = await run('misspelt.ts');
   expect(status).toBe(75);
-  expect(stderr).toContain(`./stor.mjs is neither in ${elsewhere} nor in ${folder}`);
-  // Its own words, though they are in its log as well.
-  expect(stderr).toMatch(/n1 wrote last:\n[\s\S]*\| .*Cannot find module/);
+  for (const name of ['./stor.mjs', elsewhere, folder]) expect(stderr).toContain(name);
+  // The error quotes the node's last output.
+  expect(stderr).toMatch(/n1 .*:\n[\s\S]*\| .*Cannot find module/);
 });
 
-test('a script is a fault as any other: in the history, with what it said', async () => {
+test("an exec fault is recorded in the history, and the script's output in the cluster log", async () => {
   const script = '#!/bin/sh\necho "$@" >> calls\necho "cut $GONG_ENDPOINTS"\n';
   const directory = place({ 'my-target.ts': EXAMPLE, 'cut.sh': script });
   const { url } = await store();
@@ -148,31 +150,31 @@ const sourceWith = (change: Partial<typeof SOURCE>): string =>
     .map(([name, value]) => `${name}: ${value}`)
     .join(', ')} };`;
 
-// What each does must look like its own mistake: never like a bug in Gong, never like a violation.
+// A faulty target file must cause a usage error, never an internal error or a violation.
 test.each<[string, string, string]>([
   [
-    'lets an error escape from a timer',
+    'throws from a timer',
     sourceWith({
       connect: `() => { setTimeout(() => { throw new Error('planted'); }, 5); return { invoke: async () => ({ type: 'fail', error: 'no' }) }; }`,
     }),
     'GONG-E146',
   ],
   [
-    'awaits nothing',
+    'leaves a rejection unhandled',
     sourceWith({
       connect: `() => ({ async invoke() { void Promise.reject(new Error('planted')); return { type: 'info', error: 'x' }; } })`,
     }),
     'GONG-E146',
   ],
   [
-    'ends the process',
+    'calls process.exit',
     sourceWith({ connect: `() => ({ invoke: async () => process.exit(1) })` }),
     'GONG-E156',
   ],
-  ['ends the process as it is loaded', 'process.exit(1);', 'GONG-E156'],
-  ['waits for ever as it is loaded', 'await new Promise(() => {});', 'GONG-E141'],
+  ['calls process.exit while loading', 'process.exit(1);', 'GONG-E156'],
+  ['never finishes loading', 'await new Promise(() => {});', 'GONG-E141'],
   [
-    'answers nonsense',
+    'returns an invalid response',
     sourceWith({ connect: `() => ({ invoke: async () => 'ok' })` }),
     'GONG-E145',
   ],
@@ -185,19 +187,19 @@ test.each<[string, string, string]>([
   expect(run.status).toBe(64);
 });
 
-test('a lost write is a violation, also where the promise is weaker: that is told beside it', async () => {
+test('a lost write is a violation even if the target declares weaker consistency', async () => {
   const weaker = EXAMPLE.replace(
     "{ consistency: 'linearizable' }",
     "{ consistency: 'weaker', note: 'reads come from a cache' }",
   );
   const directory = place({ 'my-target.ts': weaker });
   const { url } = await store({ loseEvery: 5 });
-  // However few operations the machine makes just now: it ends when one is found.
+  // The run stops at the first violation, so the test does not depend on the machine's speed.
   const until = [...RUN.with(3, '100s'), '--stop-on-violation'];
   const run = await gong(directory, [...until, '--endpoints', url]);
   expect(run).toMatchObject({
     status: 1,
-    stdout: expect.stringContaining('reads come from a cache; that allows only stale-read'),
+    stdout: expect.stringMatching(/reads come from a cache.*stale-read/),
     stderr: expect.stringContaining('reads come from a cache'),
   });
 });

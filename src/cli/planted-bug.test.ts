@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 
-// Generous: a busy machine is no bug.
+// The timeout allows for a busy machine.
 vi.setConfig({ testTimeout: 180_000 });
 
 const DOOR = path.resolve(import.meta.dirname, 'gong.mjs');
@@ -15,7 +15,7 @@ function gong(...args: readonly string[]) {
   return spawnSync(process.execPath, [DOOR, ...args], { encoding: 'utf8' });
 }
 
-/** Files that have something in them, by their paths. */
+/** Returns the contents of all files in a directory, by relative path. */
 function filesIn(directory: string): ReadonlyMap<string, string> {
   const entries = readdirSync(directory, { recursive: true, withFileTypes: true });
   const files = entries.filter((entry) => entry.isFile());
@@ -27,7 +27,7 @@ function filesIn(directory: string): ReadonlyMap<string, string> {
   );
 }
 
-test('whatever a run with a planted bug leaves says so, and can be used like that of any run', () => {
+test('every file of a planted-bug run is marked, and report, check and ls accept the run', () => {
   const results = mkdtempSync(path.join(tmpdir(), 'gong-planted-'));
   onTestFinished(() => rmSync(results, { recursive: true, force: true }));
   const run = gong('run', '--defect', NAME, '--results-dir', results);

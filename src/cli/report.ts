@@ -17,7 +17,6 @@ import { describeDoubts, describeResult } from '../report/text/result.ts';
 import { usualSettings } from '../experiments/run/recorded-settings.ts';
 import { describeThresholds } from '../experiments/run/threshold-text.ts';
 
-/** The options of `gong report` as the parser gives them. */
 export interface ReportFlags {
   readonly html?: boolean;
   readonly json?: boolean;
@@ -25,15 +24,16 @@ export interface ReportFlags {
 }
 
 /**
- * `gong report`: everything derived from a run directory, made again from what the run recorded.
+ * `gong report`: regenerates the reports of a run directory from its recorded files.
  *
- * @returns 0 when the files were written, whatever the run came to
+ * @returns 0 if the files were written, regardless of the run's outcome
  * @throws UserError (`usage`, GONG-E181; `infrastructure`, GONG-E041)
  */
 export async function reportVerb(directory: string, flags: ReportFlags): Promise<ExitCode> {
   const record = await withAnomalies(await readRunRecord(directory));
   const { paths, outcome, verdict } = record;
-  // Reports that were made from the history are better than any that can be made without it.
+  // Reports generated from the history are better than any that could be generated after its
+  // removal.
   const keepsReports = wasHistoryRemoved(paths) && existsSync(paths.summaryMarkdown);
   const { files, problems } = keepsReports
     ? { files: [], problems: [] }
@@ -71,9 +71,9 @@ export async function reportVerb(directory: string, flags: ReportFlags): Promise
   for (const line of [...record.missing, ...problems]) process.stderr.write(`missing  ${line}\n`);
   const exit =
     outcome === undefined
-      ? 'the run did not reach its end'
-      : `the run ended with ${outcome.exit} (${meaningOfExit(outcome.exit)})`;
-  const saved = keepsReports ? 'the reports are unchanged' : `written: ${written.join(', ')}`;
+      ? 'the run did not finish'
+      : `the run exited with ${outcome.exit} (${meaningOfExit(outcome.exit)})`;
+  const saved = keepsReports ? 'the reports are unchanged' : `wrote ${written.join(', ')}`;
   process.stderr.write(`\n${exit}; ${saved} in ${directory}\n`);
   return EXIT.pass;
 }

@@ -6,7 +6,6 @@ import { usageError } from '../lib/failure-message.ts';
 import { integerFlag } from '../experiments/run/flag-values.ts';
 import { onSignals } from '../lib/processes/signals.ts';
 
-/** The options of `gong serve` as the parser gives them. */
 export interface ServeFlags {
   readonly resultsDir: string;
   readonly port: string;
@@ -14,7 +13,7 @@ export interface ServeFlags {
 }
 
 /**
- * `gong serve`: the runs of a results directory in a browser, until a signal comes.
+ * `gong serve`: serves the runs of a results directory over HTTP until a signal arrives.
  *
  * @throws UserError (`usage` or `infrastructure`)
  */
@@ -23,14 +22,14 @@ export async function serveVerb({ resultsDir, port }: ServeFlags): Promise<ExitC
   if (!existsSync(resultsDir)) {
     throw usageError({
       code: 'GONG-E181',
-      what: `there is no directory ${resultsDir}`,
-      why: 'it is where runs would be',
-      fix: 'pass --results-dir with the directory that gong run was given, or run gong run first',
+      what: `directory ${resultsDir} does not exist`,
+      why: 'gong serve lists the runs in this directory',
+      fix: 'pass the same --results-dir as to gong run, or run gong run first',
     });
   }
   await using server = await serveRuns(resultsDir, actualPort);
-  using signals = onSignals('the runs are served no more');
-  process.stdout.write(`${server.url}  shows the runs in ${resultsDir}; Ctrl-C ends it\n`);
+  using signals = onSignals('stopping the server');
+  process.stdout.write(`${server.url}  serving the runs in ${resultsDir}; press Ctrl-C to stop\n`);
   if (!signals.signal.aborted) await once(signals.signal, 'abort');
   return EXIT.pass;
 }

@@ -6,7 +6,7 @@ import type { TargetsJson } from './target.ts';
 
 const DOOR = path.join(import.meta.dirname, 'gong.mjs');
 
-/** On a machine where nothing was fetched, and PATH leads nowhere. */
+/** Runs `gong target` with an empty PATH and an empty cache. */
 function gong(...args: readonly string[]) {
   const env = { ...process.env, PATH: '', XDG_CACHE_HOME: '/nowhere' };
   const { status, stdout, stderr } = spawnSync(process.execPath, [DOOR, 'target', ...args], {
@@ -17,26 +17,26 @@ function gong(...args: readonly string[]) {
   return { status, stdout, stderr };
 }
 
-test('gong target lists every system, and how to get what is missing', () => {
+test('gong target lists every system and the command that installs a missing executable', () => {
   const { status, stdout } = gong();
   expect(status).toBe(0);
   const lines = stdout.trim().split('\n');
   expect(lines).toHaveLength(TARGETS.size + 1);
-  expect(lines[1]).toMatch(/^raft .* comes with Gong$/);
-  expect(stdout).toMatch(/^consul .* not there: npx gong target fetch consul$/m);
+  expect(lines[1]).toMatch(/^raft .* built in$/);
+  expect(stdout).toMatch(/^consul .* npx gong target fetch consul$/m);
   const json: TargetsJson = JSON.parse(gong('--json').stdout);
   expect(json.targets.map(({ name }) => name)).toEqual([...TARGETS.keys()]);
 });
 
-test('what would be fetched is told without fetching it', () => {
+test('gong target fetch --dry-run lists the packages without downloading them', () => {
   expect(gong('fetch', 'consul', '--dry-run')).toEqual({
     status: 0,
-    stdout: "consul: Debian's consul of bullseye\n",
+    stdout: 'consul: would fetch consul from Debian bullseye\n',
     stderr: '',
   });
 });
 
-test('a system that needs no package is refused', () => {
+test('gong target fetch rejects a system that needs no package', () => {
   const { status, stderr } = gong('fetch', 'raft');
   expect(status).toBe(64);
   expect(stderr).toMatch(/^GONG-E401 .*raft\n/);

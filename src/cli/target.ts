@@ -7,22 +7,22 @@ import { usageError } from '../lib/failure-message.ts';
 import { onSignals } from '../lib/processes/signals.ts';
 import { TARGETS } from '../targets/index.ts';
 
-/** What `gong target --json` prints. */
+/** The output of `gong target --json`. */
 export interface TargetsJson {
   readonly schema: 1;
   readonly targets: readonly {
     readonly name: string;
     readonly readModes: readonly string[];
-    /** The program that its nodes run. Null when this machine does not have it, or it comes with Gong. */
+    /** The path of the server executable. Null if it is not installed or is built into Gong. */
     readonly program: string | null;
-    /** True when `gong target fetch` can get it. */
+    /** True if `gong target fetch` can download the executable. */
     readonly canBeFetched: boolean;
-    /** What `--from` and `--to` may name: these versions, or any commit of Gong. */
+    /** The versions that `--from` and `--to` accept, or 'commits' for any commit of Gong. */
     readonly versions: readonly string[] | 'commits';
   }[];
 }
 
-/** `gong target`: the systems that Gong can test. */
+/** `gong target`: lists the systems that Gong can test. */
 export function targetListVerb(flags: { readonly json?: boolean }): ExitCode {
   const json = targetsAsJson();
   process.stdout.write(flags.json === true ? `${JSON.stringify(json)}\n` : targetsText(json));
@@ -30,9 +30,9 @@ export function targetListVerb(flags: { readonly json?: boolean }): ExitCode {
 }
 
 /**
- * `gong target fetch`: gets the programs of systems beforehand.
+ * `gong target fetch`: downloads server executables in advance.
  *
- * @throws UserError GONG-E400 when packages cannot be had, GONG-E401 for a name that nothing can be fetched for
+ * @throws UserError GONG-E400 if a download fails, GONG-E401 if no package is known for a name
  */
 export async function targetFetchVerb(
   names: readonly string[],
@@ -44,18 +44,18 @@ export async function targetFetchVerb(
     if (program !== undefined) return program;
     throw usageError({
       code: 'GONG-E401',
-      what: `nothing can be fetched for ${name}`,
+      what: `no package is available for ${name}`,
       why: PROGRAMS.has(target)
-        ? `packages of ${target} are known for ${versionsOf(target).join(' and ')}`
-        : `packages are known for ${[...PROGRAMS.keys()].join(', ')}`,
-      fix: 'gong target lists all systems, and which of them need a program',
+        ? `available versions of ${target}: ${versionsOf(target).join(', ')}`
+        : `packages are available for ${[...PROGRAMS.keys()].join(', ')}`,
+      fix: 'run gong target to list all systems and the executables that they need',
     });
   });
   if (flags.dryRun === true) {
     for (const program of programs) process.stdout.write(`${planOf(program)}\n`);
     return EXIT.pass;
   }
-  using signals = onSignals('nothing further is fetched');
+  using signals = onSignals('stopping the downloads');
   const onProgress = (line: string): void => void process.stderr.write(`${line}\n`);
   try {
     for (const program of programs) {
@@ -71,8 +71,8 @@ export async function targetFetchVerb(
 function planOf(program: Program): string {
   const { target, packages, suite } = program;
   const found = findProgram(program);
-  if (found !== undefined) return `${target}: nothing, ${found.file} is there`;
-  return `${target}: Debian's ${packages.join(', ')} of ${suite}`;
+  if (found !== undefined) return `${target}: already installed at ${found.file}`;
+  return `${target}: would fetch ${packages.join(', ')} from Debian ${suite}`;
 }
 
 function targetsAsJson(): TargetsJson {
@@ -93,7 +93,7 @@ function targetsAsJson(): TargetsJson {
 
 function withoutProgram(name: string): string {
   const isStarted = TARGETS.get(name)?.().launch !== undefined;
-  return isStarted ? 'comes with Gong' : 'your own: --endpoints URL,…';
+  return isStarted ? 'built in' : 'external: --endpoints URL,…';
 }
 
 function targetsText({ targets }: TargetsJson): string {
@@ -101,7 +101,7 @@ function targetsText({ targets }: TargetsJson): string {
     name,
     readModes.join(', '),
     [versions].flat().join(', '),
-    program ?? (canBeFetched ? `not there: npx gong target fetch ${name}` : withoutProgram(name)),
+    program ?? (canBeFetched ? `not installed: npx gong target fetch ${name}` : withoutProgram(name)),
   ]);
   return `${formatTable([['TARGET', 'READ MODES', 'UPGRADES', 'PROGRAM'], ...rows]).join('\n')}\n`;
 }

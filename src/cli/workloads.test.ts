@@ -25,7 +25,7 @@ function gong(...args: readonly string[]) {
 
 const all = [...workloads.values()];
 
-test('gong workloads prints each with its targets and what clients do', () => {
+test('gong workloads lists each workload with its targets and description', () => {
   const { status, stdout } = gong('workloads');
   expect(status).toBe(0);
   expect(stdout).toBe(describeWorkloads(all));
@@ -38,7 +38,7 @@ test('gong workloads prints each with its targets and what clients do', () => {
   }
 });
 
-test('of one it tells what it finds, what a store needs for it, and every setting with its bounds', () => {
+test('gong workloads NAME shows what the workload detects, its functions and the bounds of its settings', () => {
   const { status, stdout } = gong('workloads', 'sessions');
   expect(status).toBe(0);
   expect(stdout).toBe(describeInFull(all.filter(({ name }) => name === 'sessions')));
@@ -54,13 +54,13 @@ test('of one it tells what it finds, what a store needs for it, and every settin
   }
 });
 
-test('one that there is not is refused with the names of those that there are', () => {
+test('gong workloads rejects an unknown name and lists the valid names', () => {
   const { status, stderr } = gong('workloads', 'queeu');
   expect(status).toBe(64);
   expect(stderr).toMatch(/^GONG-E063 .*queeu.*\n.*queue/);
 });
 
-test('the same as JSON', () => {
+test('gong workloads --json prints the same workloads as the table', () => {
   const { status, stdout } = gong('workloads', '--json');
   expect(status).toBe(0);
   const json = JSON.parse(stdout) as WorkloadsJson;
@@ -70,7 +70,7 @@ test('the same as JSON', () => {
   });
 });
 
-test('the reference node can do every workload but those that watch, which etcd can; their models know what they do', () => {
+test('every workload is supported by its model and by the reference node, or by etcd if it uses watches', () => {
   for (const { model, functions, mutations, inSessions = false } of all) {
     const target = functions.includes('watch') ? makeEtcdTarget() : makeRaftTarget();
     const { models = [] } = target.promises({ readMode: 'linearizable', settings: {} });

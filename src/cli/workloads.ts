@@ -5,16 +5,15 @@ import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import { oneOf } from '../experiments/run/flag-values.ts';
 import { targetsFor } from '../targets/index.ts';
 
-/** The options of `gong workloads` as the parser gives them. */
 export interface WorkloadsFlags {
   readonly json?: boolean;
 }
 
 /**
- * `gong workloads`: what clients may do, and of which stores; of one, what it finds, what a store needs for it,
- * and its settings.
+ * `gong workloads`: lists the workloads and their targets, or the details and settings of one
+ * workload.
  *
- * @throws UserError (`usage`, GONG-E063) when there is no such workload
+ * @throws UserError (`usage`, GONG-E063) for an unknown workload
  */
 export function workloadsVerb(name: string | undefined, flags: WorkloadsFlags): ExitCode {
   if (name !== undefined) oneOf('gong workloads', name, workloads.keys());
@@ -25,27 +24,26 @@ export function workloadsVerb(name: string | undefined, flags: WorkloadsFlags): 
   return EXIT.pass;
 }
 
-/** What `gong workloads --json` prints. */
+/** The output of `gong workloads --json`. */
 export interface WorkloadsJson {
   readonly schema: 1;
   readonly workloads: readonly {
     readonly name: string;
     readonly about: string;
     readonly finds: string;
-    /** Of the checker: `gong check --model`. */
+    /** The checker model, as accepted by `gong check --model`. */
     readonly model: string;
-    /** Those that come with Gong and can do it. */
+    /** The built-in targets that support this workload. */
     readonly targets: readonly string[];
-    /** What the clients of a target must know. */
+    /** The functions that a target's clients must implement. */
     readonly functions: readonly string[];
     readonly mutations: readonly string[];
-    /** True when they must be able to hold sessions as well. */
+    /** True if the clients must also support sessions. */
     readonly inSessions: boolean;
     readonly settings: readonly WorkloadSetting[];
   }[];
 }
 
-/** All that the code says of them. */
 export function workloadsAsJson(all: readonly Workload[]): WorkloadsJson {
   return {
     schema: 1,
@@ -58,21 +56,21 @@ export function workloadsAsJson(all: readonly Workload[]): WorkloadsJson {
   };
 }
 
-/** For people: a line for each. */
+/** Formats a table with one row per workload. */
 export function describeWorkloads(all: readonly Workload[]): string {
   return [
     ...formatTable([
-      ['WORKLOAD', 'TARGETS', 'WHAT CLIENTS DO'],
+      ['WORKLOAD', 'TARGETS', 'DESCRIPTION'],
       ...all.map((workload) => [workload.name, targetsFor(workload).join(', '), workload.about]),
     ]),
     '',
-    'gong workloads queue shows what it finds, what a store must be able to do for it, and its settings.',
-    'gong run --workload queue takes it.',
+    'To see what a workload detects, its requirements and its settings: gong workloads queue',
+    'To run it: gong run --workload queue',
     '',
   ].join('\n');
 }
 
-/** For people: all that there is to know before one of them is chosen. */
+/** Formats the requirements and settings of each workload. */
 export function describeInFull(some: readonly Workload[]): string {
   return some
     .flatMap((workload) => {
@@ -80,8 +78,8 @@ export function describeInFull(some: readonly Workload[]): string {
       const [setting] = settings;
       return [
         `${name}: ${about}`,
-        `  finds      ${finds}`,
-        `  targets    ${targetsFor(workload).join(', ')}, or a file of your own whose clients know these:`,
+        `  detects    ${finds}`,
+        `  targets    ${targetsFor(workload).join(', ')}, or a custom target that implements ` + 'these functions:',
         `  functions  ${functions.join(', ')}${inSessions === true ? ', in sessions' : ''}`,
         `  model      ${model} (gong check ${workload.isolationBy === 'dependencies' ? '--isolation' : '--model'})`,
         '',
@@ -89,7 +87,7 @@ export function describeInFull(some: readonly Workload[]): string {
           ? [`gong run --workload ${name}`]
           : [
               ...formatTable([
-                ['SETTING', 'DEFAULT', 'BOUNDS', 'WHAT IT IS'],
+                ['SETTING', 'DEFAULT', 'BOUNDS', 'DESCRIPTION'],
                 ...settings.map((one) => [
                   `workload.${one.name}`,
                   String(one.fallback),

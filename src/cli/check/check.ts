@@ -1,5 +1,5 @@
-// Most checks are of a small file, and loading modules would take longer than checking it. So this
-// module loads what only some results need when they need it.
+// Most checks read a small file, and loading modules can take longer than the check. This module
+// therefore imports rarely needed code on demand.
 import type { EngineName } from '../../../checker/index.ts';
 import { findHistory } from '../../analysis/histories/find-history.ts';
 import type { AnalysisRequest } from '../../analysis/judge/analysis.ts';
@@ -17,29 +17,28 @@ import { printAnalysis, type PrintFlags } from './print.ts';
 import { CheckProgress } from './progress.ts';
 import { type ReadFlags, readingOf } from './read-flags.ts';
 
-/** The options of `gong check` as the parser gives them. */
 export interface CheckFlags extends ReadFlags, PrintFlags {
   readonly model?: string;
   readonly expect?: string;
   readonly budget: string;
   readonly engine: string;
   readonly explainBudget: string;
-  /** `--no-verify` sets it to false. */
+  /** `--no-verify` sets this flag to false. */
   readonly verify: boolean;
-  /** All files are logs of one history. */
+  /** Treats all files as logs of one history. */
   readonly merge?: boolean;
   readonly clockError?: string;
-  /** What transactions must keep. */
+  /** The isolation level that transactions must satisfy. */
   readonly isolation?: string;
 }
 
-/** What all files of one command have in common. */
+/** The analysis options shared by all files of one command. */
 type Common = Omit<AnalysisRequest, 'name' | 'paths'>;
 
 /**
- * Checks files one after the other. A file that cannot be checked does not stop the others.
+ * Checks files in sequence. An error in one file does not stop the others.
  *
- * @returns the worst exit code of all
+ * @returns the most severe exit code
  */
 export async function checkVerb(files: readonly string[], flags: CheckFlags): Promise<ExitCode> {
   const budget = budgetFlag('--budget', flags.budget);
@@ -63,7 +62,7 @@ export async function checkVerb(files: readonly string[], flags: CheckFlags): Pr
     flags.expect === undefined
       ? undefined
       : await (await import('../../experiments/run/expectations.ts')).expectationsOf(flags);
-  using signals = onSignals('the keys that are not decided yet become unknown');
+  using signals = onSignals('undecided keys will be reported as unknown');
   const common = { ...options, signal: signals.signal };
   const histories = flags.merge === true ? [files] : files.map((file) => [file]);
   const codes: ExitCode[] = [];
@@ -83,7 +82,7 @@ async function checkOne(
   parts: {
     readonly common: Common;
     readonly expected: ExpectationFile | undefined;
-    /** The names of files with the explanation start with it. */
+    /** The file name prefix of the explanation. */
     readonly stem: string;
   },
 ): Promise<ExitCode> {
@@ -112,7 +111,7 @@ async function checkOne(
     process.stderr.write(failureMessage(error));
     if (flags.verbose === true) process.stderr.write(stackOf(error));
     if (flags.json === true) {
-      const message = error instanceof Error ? error.message : String(error);
+      const message = errorMessage(error);
       const failed: CheckJson = { schema: CHECK_SCHEMA, file, valid: null, error: message };
       process.stdout.write(`${JSON.stringify(failed)}\n`);
     }
@@ -120,15 +119,18 @@ async function checkOne(
   }
 }
 
-/** @returns undefined for `auto`. @throws UserError (`usage`) GONG-E116 naming the engines there are */
+/**
+ * @returns undefined for `auto`
+ * @throws UserError (`usage`, GONG-E116) for an unknown engine
+ */
 async function engineFlag(name: string): Promise<EngineName | undefined> {
   if (name === 'auto') return undefined;
   const { ENGINES } = await import('../../../checker/index.ts');
   for (const engine of ENGINES.keys()) if (engine === name) return engine;
   throw usageError({
     code: 'GONG-E116',
-    what: `there is no engine "${name}"`,
+    what: `unknown engine "${name}"`,
     why: `known engines: ${['auto', ...ENGINES.keys()].join(', ')}`,
-    fix: 'pass one of them with --engine, or leave it out: the best one is chosen',
+    fix: 'pass one of them with --engine, or omit the flag to choose automatically',
   });
 }

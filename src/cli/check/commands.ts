@@ -4,7 +4,7 @@ import type { ConvertFlags } from '../convert/convert.ts';
 import type { ExitCode } from '../../lib/exit-codes.ts';
 import type { ExplainFormatFlags } from './explain-format.ts';
 
-/** What flags of these verbs may name, for their help. */
+/** The lists of valid names that the help of the history commands shows. */
 export interface HistoryNames {
   readonly models: string;
   readonly engines: string;
@@ -14,7 +14,10 @@ export interface HistoryNames {
 
 const VERBS = ['check', 'convert', 'stale'];
 
-/** @returns undefined where nobody asks for the help of such a verb */
+/**
+ * Loads the names from the checker, but only if the command line requests the help of a history
+ * command.
+ */
 export async function historyNames(argv: readonly string[]): Promise<HistoryNames | undefined> {
   if (!VERBS.some((verb) => argv.includes(verb))) return undefined;
   if (!argv.some((word) => /^(?:-h|--help$|help$)/.test(word))) return undefined;
@@ -28,7 +31,7 @@ export async function historyNames(argv: readonly string[]): Promise<HistoryName
   };
 }
 
-/** The verbs that read histories which anyone recorded. */
+/** Registers the commands that read recorded histories. */
 export function addHistoryCommands(
   program: Command,
   names: HistoryNames | undefined,
@@ -39,10 +42,10 @@ export function addHistoryCommands(
   program
     .command('explain-format')
     .description(
-      'show in what a history may be written, and what operations of each model look like',
+      'describe the supported history formats and the operations of each model',
     )
-    .argument('[model]', 'such as queue')
-    .option('--json', 'all of it as JSON')
+    .argument('[model]', 'show only this model, such as queue')
+    .option('--json', 'print the result as JSON')
     .action(async (model: string | undefined, flags: ExplainFormatFlags) => {
       const { explainFormatVerb } = await import('./explain-format.ts');
       setExit(explainFormatVerb(model, flags));
@@ -56,48 +59,46 @@ function addCheck(
 ): void {
   const check = program
     .command('check')
-    .description('judge recorded histories: files of any known format, or run directories')
+    .description('check recorded histories or run directories for consistency violations')
     .argument(
       '<files...>',
-      'histories, compressed or not; directories of runs and archives, which stand for the history in them; ' +
-        'runs.zip:PATH for one of several; - for standard input',
+      'history files (optionally compressed), run directories or archives; runs.zip:PATH ' + 'selects one history in an archive; - reads standard input',
     )
     .option(
       '--model <name>',
-      `what a correct object does: ${names?.models ?? ''}, list-append, rw-register, or ./your-own.ts`,
+      `model to check against: ${names?.models ?? ''}, list-append, rw-register, or ./your-own.ts`,
     )
-    .option('--expect <file>', 'known failures: violations that do not count, of run directories')
-    .option('--budget <time,size>', 'what reading and checking may use for each file', '60s,2GiB')
-    .option('--engine <name>', `how it is decided: ${names?.engines ?? ''}`, 'auto')
+    .option('--expect <file>', 'file of known failures that do not count as violations (run directories only)')
+    .option('--budget <time,size>', 'time and memory limit for reading and checking each file', '60s,2GiB')
+    .option('--engine <name>', `checking algorithm: ${names?.engines ?? ''}`, 'auto')
     .option(
       '--explain-budget <time>',
-      'how long to look for a small counterexample of each violation',
+      'time limit for minimizing the counterexample of each violation',
       '5s',
     )
-    .option('--verify', 'replay the order that proves a key linearizable (the default)', true)
-    .option('--no-verify', 'do not')
+    .option('--verify', 'replay the linearization of each valid key to verify it (the default)', true)
+    .option('--no-verify', 'do not replay linearizations')
     .option(
       '--isolation <level>',
-      'what transactions on lists or registers must keep, such as snapshot-isolation ' +
-        '(default: strict-serializable)',
+      'isolation level that list or register transactions must satisfy, such as ' + 'snapshot-isolation (default: strict-serializable)',
     )
-    .option('--merge', 'all files are logs of one history, in the order of their times')
+    .option('--merge', 'merge all files into one history, ordered by timestamp')
     .option(
       '--clock-error <time>',
-      'how far clocks may have been off, such as 5ms: what that explains is no violation',
+      'maximum clock error, such as 5ms; anomalies within this error are not violations',
     )
     .option(
       '--explain',
-      'write explain.md, with timelines, for what is not linearizable, or with the anomalies of transactions',
+      'write explain.md with timelines of the violations, or with the transaction anomalies',
     )
-    .option('--explain-dir <dir>', 'the same, into this directory');
+    .option('--explain-dir <dir>', 'like --explain, but write into this directory');
   addReading(check, names)
     .option(
       '--total <sum>',
-      'what the accounts of a bank hold together (default: what the first read finds)',
+      'total balance of all bank accounts (default: the sum in the first read)',
     )
-    .option('--json', 'one line of JSON per file on standard output')
-    .option('--verbose', 'more of what happens, on standard error')
+    .option('--json', 'print one line of JSON per file')
+    .option('--verbose', 'print details to standard error')
     .action(async (files: string[], flags: CheckFlags) => {
       const { checkVerb } = await import('./check.ts');
       setExit(await checkVerb(files, flags));
@@ -111,70 +112,69 @@ function addConvert(
 ): void {
   const convert = program
     .command('convert')
-    .description('write histories in another format')
-    .argument('<files...>', 'as gong check takes them, such as history.edn; - for standard input')
+    .description('convert histories to another format')
+    .argument('<files...>', 'any input that gong check accepts, such as history.edn; - reads standard input')
     .option(
       '--output <path>',
-      'a file, or a directory for any number of them: one that is there, or a new name that ends with / ' +
-        '(default: standard output)',
+      'output file, or output directory (an existing one, or a new name ending in /) for ' + 'several histories (default: standard output)',
     )
     .option(
       '--to <format>',
-      `${names?.writable ?? ''} (default: what --output ends with, or jsonl)`,
+      `output format: ${names?.writable ?? ''} (default: the extension of --output, or jsonl)`,
     );
   addReading(convert, names)
-    .option('--verbose', 'more of what happens, on standard error')
+    .option('--verbose', 'print details to standard error')
     .action(async (files: string[], flags: ConvertFlags) => {
       const { convertVerb } = await import('../convert/convert.ts');
       setExit(await convertVerb(files, flags));
     });
 }
 
-/** How a history is to be read, where its format leaves that open. */
+/** Adds the flags that control how a history file is parsed. */
 export function addReading(command: Command, names: HistoryNames | undefined): Command {
   return command
     .option(
       '--format <name>',
-      `${names?.formats ?? ''} (default: found by what the file begins with)`,
+      `input format: ${names?.formats ?? ''} (default: detected from the start of the file)`,
     )
     .addOption(
       new Option(
         '--nil <meaning>',
-        'what a read that got nil has seen: no value, or nothing that is known (default: what its source means)',
+        'meaning of a read that returns nil: the key is absent, or the result is unknown ' + '(default: the convention of the format)',
       ).choices(['absent', 'unknown']),
     )
     .addOption(
       new Option(
         '--initial <value>',
-        'what objects held at first, as JSON, or unknown; of one key x=0 (default: what new ones hold)',
+        'initial state of the objects, as JSON or unknown; x=0 sets one key (default: the ' + 'initial state of the model)',
       ).argParser((value, before: readonly string[] | undefined) => [...(before ?? []), value]),
     )
     .addOption(
       new Option(
         '--values <kind>',
-        'text: 7 and "7" are one value, as for stores that give back texts',
+        'text: treat 7 and "7" as equal, for stores that return strings',
       ).choices(['text']),
     )
     .option(
       '--independent',
-      'values are [key value] pairs, as in jepsen.independent (default: if reads are invoked with [key nil])',
+      'values are [key value] pairs, as in jepsen.independent (default: true if reads are ' + 'invoked with [key nil])',
     )
-    .option('--no-independent', 'pairs are values of one object')
-    .option('--mapping <file>', 'how the file calls what a history has')
+    .option('--no-independent', 'treat pairs as values of a single object')
+    .option('--mapping <file>', "JSON file that maps the input's field and function names to Gong's")
     .addOption(
       new Option(
         '--time-unit <unit>',
-        'what numbers of time count (default: found by their names and sizes)',
+        'unit of numeric timestamps (default: inferred from field names and magnitudes)',
       ).choices(['ns', 'us', 'ms', 's']),
     )
     .addOption(
-      new Option('--dates <order>', 'which number of 1/2/2026 is the day').choices([
+      new Option('--dates <order>', 'order of day and month in dates such as 1/2/2026').choices([
         'day-first',
         'month-first',
       ]),
     )
     .addOption(
-      new Option('--decimal <sign>', 'what stands before the fractions of numbers').choices([
+      new Option('--decimal <sign>', 'decimal separator in numbers').choices([
         'point',
         'comma',
       ]),
@@ -182,7 +182,7 @@ export function addReading(command: Command, names: HistoryNames | undefined): C
     .addOption(
       new Option(
         '--order <of>',
-        'what counts where times contradict the order of the lines (default: found for each file)',
+        'event order to use if timestamps contradict the line order (default: detected per file)',
       ).choices(['lines', 'time']),
     );
 }

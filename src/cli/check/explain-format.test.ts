@@ -22,7 +22,7 @@ async function eventsOf(file: string, mapping: string): Promise<readonly History
   return all;
 }
 
-test.each(MAPPINGS)('$what is read with the mapping that is shown for it', async (shown) => {
+test.each(MAPPINGS)('the example mapping of gong explain-format reads its example entry: $what', async (shown) => {
   const mapping = fileOf('mapping.json', JSON.stringify(shown.mapping));
   const [first] = await eventsOf(fileOf('history', `${shown.entry}\n`), mapping);
   expect(first).toMatchObject({
@@ -31,19 +31,19 @@ test.each(MAPPINGS)('$what is read with the mapping that is shown for it', async
   });
 });
 
-test('a mapping may be saved with a byte-order mark', async () => {
+test('a mapping file may start with a byte-order mark', async () => {
   const mapping = fileOf('marked.json', '\uFEFF{"functions": {"SET": "put"}}');
   expect(await readingOf({ mapping })).toEqual({ mapping: { functions: { SET: 'put' } } });
 });
 
 test.each([
-  ['{"fields": {"proc": "a"}}', /:1:13: no mapping/, /"proc" is no field of a history/],
-  ['{"fields": {"f": 5}}', /:1:18: no mapping/, /takes a name in quotes/],
-  ['{"timeUnit": "hour"}', /:1:14: no mapping/, /one of ns, us, ms, s/],
-  ['// a comment\n{"names": {}}', /:2:2: no mapping/, /"names" is not known/],
-  ['[]', /:1:1: no mapping/, /the mapping is no object/],
-  ['{"fields": {', /:1:1\d: no mapping/, /./],
-])('%s is no mapping', async (text, what, why) => {
+  ['{"fields": {"proc": "a"}}', /:1:13: /, /"proc"/],
+  ['{"fields": {"f": 5}}', /:1:18: /, /"f" must be a string/],
+  ['{"timeUnit": "hour"}', /:1:14: /, /ns, us, ms, s/],
+  ['// a comment\n{"names": {}}', /:2:2: /, /"names"/],
+  ['[]', /:1:1: /, /must be an object/],
+  ['{"fields": {', /:1:1\d: /, /./],
+])('the invalid mapping %s is rejected with its line and column', async (text, what, why) => {
   await expect(readingOf({ mapping: fileOf('wrong.json', text) })).rejects.toMatchObject({
     code: 'GONG-E264',
     message: expect.stringMatching(what),
@@ -51,7 +51,7 @@ test.each([
   });
 });
 
-test('words that --format and --initial do not know', async () => {
+test('invalid values of --format, --initial and --mapping are rejected with their error codes', async () => {
   await expect(readingOf({ format: 'xml' })).rejects.toMatchObject({ code: 'GONG-E262' });
   await expect(readingOf({ initial: 'zero' })).rejects.toMatchObject({ code: 'GONG-E261' });
   const gone = readingOf({ mapping: join(directory, 'gone') });

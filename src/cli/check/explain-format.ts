@@ -10,12 +10,11 @@ import { formatTable } from '../../report/text/table.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { oneOf } from '../../experiments/run/flag-values.ts';
 
-/** The options of `gong explain-format` as the parser gives them. */
 export interface ExplainFormatFlags {
   readonly json?: boolean;
 }
 
-/** Of each kind of source one: an entry as it stands there, and a mapping for it. */
+/** One example per kind of source: an input entry and the mapping that reads it. */
 export const MAPPINGS: readonly {
   readonly what: string;
   readonly entry: string;
@@ -23,7 +22,7 @@ export const MAPPINGS: readonly {
   readonly mapping: Mapping;
 }[] = [
   {
-    what: 'A log of requests, with the answer in an object of its own',
+    what: 'A request log with the response in a nested object',
     entry:
       '{"client": "c7", "op": "GET", "id": "x", "begin": 10.5, "end": 12, "reply": {"value": 5}}',
     format: 'json',
@@ -34,7 +33,7 @@ export const MAPPINGS: readonly {
     },
   },
   {
-    what: 'Operations of Porcupine, with numeric function codes and separate arguments and results',
+    what: 'Porcupine operations with numeric function codes and separate arguments and results',
     entry:
       '{"ClientId": 0, "Input": {"Op": 1, "Key": "x", "Value": "a"}, "Call": 10, "Output": {}, "Return": 12}',
     format: 'json',
@@ -44,7 +43,7 @@ export const MAPPINGS: readonly {
     },
   },
   {
-    what: 'A table of messages under other headings',
+    what: 'A CSV table of messages with other column names',
     entry: 'client,phase,command,argument\n7,request,write,5',
     format: 'csv',
     mapping: {
@@ -53,7 +52,7 @@ export const MAPPINGS: readonly {
     },
   },
   {
-    what: "Operations of Jepsen's with functions of their own",
+    what: 'Jepsen operations with custom function names',
     entry: '{:process 0, :type :invoke, :f :compare-and-set, :value [1 2]}',
     format: 'edn',
     mapping: { functions: { 'compare-and-set': 'cas', 'get-it': 'read' } },
@@ -61,9 +60,9 @@ export const MAPPINGS: readonly {
 ];
 
 /**
- * `gong explain-format`: in what a history may be written, and what operations of each model look like.
+ * `gong explain-format`: describes the history formats and the operations of each model.
  *
- * @throws UserError (`usage`, GONG-E063) when there is no such model
+ * @throws UserError (`usage`, GONG-E063) for an unknown model
  */
 export function explainFormatVerb(model: string | undefined, flags: ExplainFormatFlags): ExitCode {
   if (model !== undefined) oneOf('gong explain-format', model, MODELS.keys());
@@ -89,19 +88,19 @@ export function explainFormatVerb(model: string | undefined, flags: ExplainForma
 function describeFormats(): readonly string[] {
   return [
     ...formatTable([
-      ['FORMAT', 'WHAT IT IS'],
+      ['FORMAT', 'DESCRIPTION'],
       ...[...FORMATS].map(([name, { about }]) => [name, about]),
     ]),
     '',
-    'Which one a file has is found by its beginning; --format says it. Files may be packed by gzip or',
-    'zstd, or in a zip or tar archive, and saved as UTF-8 or UTF-16.',
+    'The format is detected from the start of the file; --format overrides it. Files may be compressed with',
+    'gzip or zstd, stored in a zip or tar archive, and encoded as UTF-8 or UTF-16.',
     '',
-    'An operation has a process (who asked: one thing at a time), a function f and a value. It is told by two',
-    'events, of which the order counts: type invoke, and then ok (it happened), fail (it certainly did not) or',
-    'info (nobody knows; so, too, where the second event is missing). Or it is told at once, with its start and',
-    'end, in any order. key names one of several objects.',
+    'An operation has a process (a client with one request at a time), a function f and a ' + 'value. It is recorded',
+    'as two ordered events: type invoke, then ok (it took effect), fail (it certainly did ' + 'not) or info (unknown',
+    'outcome, also assumed if the second event is missing). Alternatively, it is one entry ' + 'with a start and an',
+    'end time, and entries may be in any order. The field key selects one of several objects.',
     '',
-    'Where a file calls these things differently, --mapping FILE says how. For example:',
+    'If a file uses other names, map them with --mapping FILE. For example:',
     '',
     ...MAPPINGS.flatMap(({ what, entry, mapping }) => [
       `${what}:`,
@@ -112,14 +111,14 @@ function describeFormats(): readonly string[] {
       ),
       '',
     ]),
-    'The functions that each model knows (--model; found by the functions that occur):',
+    'The functions of each model (--model; by default inferred from the functions in the history):',
     '',
   ];
 }
 
 function describeWords(words: readonly Word[]): readonly string[] {
   return formatTable([
-    ['f', 'AT INVOKE', 'AT OK', ''],
+    ['f', 'INVOKE VALUE', 'OK VALUE', ''],
     ...words.map(({ f, input, output, says, isObservation }) => [
       f,
       JSON.stringify(input),

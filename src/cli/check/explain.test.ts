@@ -5,7 +5,7 @@ import { judgeFile } from '../../analysis/judge/index.ts';
 import { sampleRun } from '../../report/testing/sample-run.ts';
 import { explainCheck } from './explain.ts';
 
-test('a run directory is explained in its failure/, a file where it is asked for', async () => {
+test('--explain writes into the failure/ of a run directory unless another directory is given', async () => {
   using run = await sampleRun({ isStale: true });
   const { verdict } = await judgeFile(run.paths.history);
   const stem = 'explain';

@@ -9,8 +9,8 @@ import { writeWhole } from '../../results/whole-file.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 
 /**
- * `gong check --explain`: of a run directory into its `failure/`, of a file into the current directory, or
- * into the one that is named.
+ * `gong check --explain`: writes the explanation into `directory` if given, otherwise into the
+ * `failure/` of a run directory or into the current directory.
  *
  * @returns the path of the explanation
  * @throws UserError (`infrastructure`, GONG-E041)
@@ -25,7 +25,7 @@ export async function explainCheck(
     reading,
     signal,
   }: {
-    /** Where it was found in a directory or an archive. */
+    /** The path of the history inside a directory or an archive. */
     readonly history?: string;
     readonly directory: string | undefined;
     readonly stem: string;
@@ -47,7 +47,7 @@ export async function explainCheck(
   });
 }
 
-/** The same for the anomalies in a file of transactions. */
+/** Writes the explanation of the anomalies in a transaction history and returns its path. */
 export async function explainIsolation(
   result: IsolationResult,
   { directory = '.', stem }: { readonly directory: string | undefined; readonly stem: string },

@@ -15,7 +15,7 @@ function gong(...args: readonly string[]): { readonly code: number | null; reado
   return { code: status, out: stdout };
 }
 
-test('gong check --json: one line per file, with schema, file and verdict', async () => {
+test('gong check --json prints one line per file with schema, file and verdict', async () => {
   using run = await sampleRun({ isStale: true });
   const { code, out } = gong('check', '--json', run.paths.root, `${run.paths.root}/nowhere`);
   expect(code).toBe(1);
@@ -31,11 +31,11 @@ test('gong check --json: one line per file, with schema, file and verdict', asyn
     schema: 1,
     file: `${run.paths.root}/nowhere`,
     valid: null,
-    error: expect.stringContaining('cannot be read'),
+    error: expect.stringContaining('nowhere'),
   });
 });
 
-test('--engine forces one, --no-verify replays nothing, and both are told', async () => {
+test('--engine forces an engine, --no-verify skips witness replay, and the output shows both', async () => {
   using run = await sampleRun({});
   const path = run.paths.history;
   const check = (...flags: readonly string[]): unknown =>
@@ -50,7 +50,7 @@ test('--engine forces one, --no-verify replays nothing, and both are told', asyn
   expect(gong('check', path, '--no-verify').out).toContain(
     `${counts.valid} witnesses not replayed`,
   );
-  // An engine that is not made for such histories decides nothing.
+  // An engine that does not support the history leaves every key undecided.
   const { valid, unknown } = check('--engine', 'set') as JudgeVerdict;
   expect(valid).toBe('unknown');
   expect(unknown).toHaveLength(counts.total);
@@ -58,14 +58,14 @@ test('--engine forces one, --no-verify replays nothing, and both are told', asyn
   expect(gong('check', '--engine', 'set', path).code).toBe(2);
 });
 
-test('--expect does not go with a file that names no target and no workload', async () => {
+test('--expect is rejected for a history file, which names no target or workload', async () => {
   using run = await sampleRun({ isStale: true });
   const known = join(import.meta.dirname, '../testdata/known.json');
   expect(gong('check', run.paths.history, '--expect', known).code).toBe(64);
   expect(gong('check', run.paths.root, '--expect', known).code).toBe(0);
 });
 
-test('a run directory in an archive is judged as if it lay beside it', async () => {
+test('a run directory inside an archive is checked like an extracted one', async () => {
   using run = await sampleRun({ isStale: true });
   const files = ['manifest.json', 'history.jsonl', 'cluster.jsonl'].map((name) => [
     `results/1/${name}`,
@@ -82,17 +82,17 @@ test('a run directory in an archive is judged as if it lay beside it', async () 
   expect(existsSync(join(directory, 'explain-1.jsonl'))).toBe(true);
 });
 
-test('what was found in a directory is told beside its verdict', async () => {
+test('gong check prints the path of the history that it found in a directory', async () => {
   using run = await sampleRun({});
   const directory = join(run.paths.root, 'store/test/1');
   mkdirSync(directory, { recursive: true });
   const history = join(directory, 'history.edn');
   writeFileSync(history, '{:process 0 :type :invoke :f :write :value 1}\n');
   const { out } = gong('check', join(run.paths.root, 'store'));
-  expect(out).toContain(`the history is ${history}`);
+  expect(out).toContain(`history file: ${history}`);
 });
 
-test('gong report tells a crashed run what is missing, and of a directory without one that it is none', async () => {
+test('gong report lists the missing files of a crashed run and rejects a directory without a run', async () => {
   using run = await sampleRun({ isStale: true, outcome: undefined });
   const { code, out } = gong('report', '--json', run.paths.root);
   expect(code).toBe(0);
@@ -109,12 +109,12 @@ test('gong report tells a crashed run what is missing, and of a directory withou
       'report.html',
       'failure/',
     ],
-    missing: [expect.stringContaining('no outcome')],
+    missing: [expect.stringContaining('outcome')],
   });
   expect(gong('report', join(run.paths.root, 'nowhere')).code).toBe(64);
 });
 
-test('an explanation that cannot be written takes nothing from the verdict', async () => {
+test('a failure to write the explanation does not change the verdict or the exit code', async () => {
   using run = await sampleRun({ isStale: true });
   const { code, out } = gong('check', '--json', '--explain-dir', run.paths.history, run.paths.root);
   expect(code).toBe(1);

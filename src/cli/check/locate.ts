@@ -3,7 +3,10 @@ import { textAt } from '../../analysis/histories/source.ts';
 import type { RunFacts } from '../../analysis/judge/interpretation.ts';
 import type { Manifest } from '../../results/manifest.ts';
 
-/** The history that a command line names. The other fields are present for the history of a run. */
+/**
+ * The history that a command-line argument refers to. The optional fields are set for run
+ * directories.
+ */
 export interface Located {
   readonly path: string;
   readonly manifestPath?: string;
@@ -11,7 +14,10 @@ export interface Located {
   readonly run?: RunFacts;
 }
 
-/** A run directory names its model, target and workload, in an archive as well; a file does not. */
+/**
+ * Finds the history for an argument and, for a run directory (also in an archive), reads its
+ * manifest.
+ */
 export async function locate(
   file: string,
   flags: { readonly model?: string | undefined; readonly isolation?: string | undefined },

@@ -4,7 +4,7 @@ import { usageError } from '../../lib/failure-message.ts';
 import { Misplaced, parseDocument } from '../../results/json-document.ts';
 
 const TABLES = ['fields', 'types', 'functions'] as const;
-/** What entries of a history have, and a mapping may name otherwise. */
+/** The history fields that a mapping can rename. */
 const FIELDS = [
   'process',
   'type',
@@ -24,9 +24,9 @@ const FIELDS = [
 const EXAMPLE = '{"fields": {"process": "client", "f": "op"}, "functions": {"SET": "put"}}';
 
 /**
- * Reads a file of `--mapping`: how a source calls what a history has.
+ * Parses a `--mapping` file, which maps a source's names to Gong's.
  *
- * @throws UserError (`usage`) GONG-E264 with line and column
+ * @throws UserError (`usage`, GONG-E264) with line and column
  */
 export function parseMapping(file: string, text: string): Mapping {
   try {
@@ -39,7 +39,7 @@ export function parseMapping(file: string, text: string): Mapping {
       else if (TABLES.some((table) => table === name)) mapping[name] = tableOf(name, value);
       else {
         const known = [...TABLES, 'timeUnit'].join(', ');
-        throw new Misplaced(member.loc.start, `"${name}" is not known, a mapping has ${known}`);
+        throw new Misplaced(member.loc.start, `unknown property "${name}"; a mapping may contain ${known}`);
       }
     }
     return mapping;
@@ -48,9 +48,9 @@ export function parseMapping(file: string, text: string): Mapping {
     const { line, column } = error.position;
     throw usageError({
       code: 'GONG-E264',
-      what: `${file}:${line}:${column}: no mapping`,
+      what: `${file}:${line}:${column}: invalid mapping`,
       why: error.message,
-      fix: `for example ${EXAMPLE}; gong explain-format shows more`,
+      fix: `for example ${EXAMPLE}; see gong explain-format for more examples`,
     });
   }
 }
@@ -62,11 +62,11 @@ function tableOf(table: string, value: ValueNode): Record<string, string> {
     if (table === 'fields' && !FIELDS.includes(name)) {
       throw new Misplaced(
         member.loc.start,
-        `"${name}" is no field of a history (on the left stand ours: ${FIELDS.join(', ')})`,
+        `"${name}" is not a history field (keys must be Gong's field names: ${FIELDS.join(', ')})`,
       );
     }
     if (member.value.type !== 'String') {
-      throw new Misplaced(member.value.loc.start, `"${name}" takes a name in quotes`);
+      throw new Misplaced(member.value.loc.start, `"${name}" must be a string`);
     }
     names[name] = member.value.value;
   }
@@ -76,12 +76,12 @@ function tableOf(table: string, value: ValueNode): Record<string, string> {
 function timeUnit(value: ValueNode): string {
   const unit = value.type === 'String' ? value.value : undefined;
   if (unit !== undefined && TIME_UNITS.some((known) => known === unit)) return unit;
-  throw new Misplaced(value.loc.start, `"timeUnit" is one of ${TIME_UNITS.join(', ')}`);
+  throw new Misplaced(value.loc.start, `"timeUnit" must be one of ${TIME_UNITS.join(', ')}`);
 }
 
 function membersOf(node: ValueNode, what: string): readonly MemberNode[] {
   if (node.type === 'Object') return node.members;
-  throw new Misplaced(node.loc.start, `${what} is no object`);
+  throw new Misplaced(node.loc.start, `${what} must be an object`);
 }
 
 function nameOf({ name }: MemberNode): string {

@@ -14,7 +14,7 @@ import { exitOfVerdict } from '../../results/verdict-exit.ts';
 import type * as Explain from './explain.ts';
 import { nilDecides, provedNothing, readInPart } from './notes.ts';
 
-/** The options of `gong check` that choose its output. */
+/** The flags of `gong check` that control its output. */
 export interface PrintFlags {
   readonly json?: boolean;
   readonly verbose?: boolean;
@@ -24,20 +24,20 @@ export interface PrintFlags {
 }
 
 interface Subject {
-  /** As the user named it. */
+  /** The path as given on the command line. */
   readonly file: string;
-  /** The history that was found there. */
+  /** The path of the history file inside `file`. */
   readonly path: string;
   readonly manifest: Manifest | undefined;
   readonly expected: ExpectationFile | undefined;
-  /** For the classification of violations that `--expect` needs. */
+  /** The limits for classifying violations, which `--expect` requires. */
   readonly limits: Limits;
-  /** The names of files with the explanation start with it. */
+  /** The file name prefix of the explanation. */
   readonly stem: string;
   readonly signal: AbortSignal | undefined;
 }
 
-/** Prints a verdict, and writes its explanation if a flag asks for it. @returns the exit code */
+/** Prints a verdict, writes its explanation if requested, and returns the exit code. */
 export function printAnalysis(
   analysis: Analysis,
   flags: PrintFlags,
@@ -47,7 +47,7 @@ export function printAnalysis(
   if (analysis.stopped !== undefined) process.stderr.write(readInPart(file, analysis.stopped));
   // A user who named a directory or an archive sees which file was checked.
   const isFound = path !== file && manifest === undefined;
-  const remarks = [...(isFound ? [`the history is ${path}`] : []), ...analysis.remarks];
+  const remarks = [...(isFound ? [`history file: ${path}`] : []), ...analysis.remarks];
   return analysis.type === 'model'
     ? printVerdict({ ...analysis, remarks }, flags, subject)
     : printIsolation({ ...analysis, remarks }, flags, subject);
@@ -102,7 +102,7 @@ async function printIsolation(
     const { isolationText } = await import('../../report/isolation/text.ts');
     const notes = [
       ...remarks,
-      ...(analysis.torn ? ['the last event is cut off, and was left out'] : []),
+      ...(analysis.torn ? ['the last event is truncated and was ignored'] : []),
     ];
     process.stdout.write(
       coloured(`${file}\n${isolationText(result, { elapsedNs, notes })}`, process.stdout),
@@ -115,7 +115,8 @@ async function printIsolation(
     explain: typeof Explain,
     limit: AbortSignal | undefined,
   ): Promise<string> => {
-    // The model leaves its minimal history and its timeline. The anomalies then replace its document.
+    // The model check writes the minimal history and the timeline. The anomaly report then replaces
+    // its Markdown file.
     if (byModel !== undefined) {
       await explain.explainCheck(file, byModel.verdict, {
         ...parts,
@@ -129,7 +130,10 @@ async function printIsolation(
   return worstExit([code, await explained(flags, signal, write)]);
 }
 
-/** The verdict is printed by now, so a failure or an interruption here does not affect it. */
+/**
+ * Writes the explanation if requested. The verdict is already printed, so an error or interruption
+ * cannot affect it.
+ */
 async function explained(
   flags: PrintFlags,
   signal: AbortSignal | undefined,
@@ -142,7 +146,7 @@ async function explained(
     // After a signal, the explanation of a violation that was already found gets one more second.
     const limit = signal?.aborted === true ? AbortSignal.timeout(1000) : signal;
     const written = await unlessAborted(write(explain, limit), limit);
-    if (written !== undefined) process.stderr.write(`explained in ${written}\n`);
+    if (written !== undefined) process.stderr.write(`explanation written to ${written}\n`);
     return EXIT.pass;
   } catch (error) {
     process.stderr.write(failureMessage(error));
@@ -179,7 +183,7 @@ async function verdictText(
       : (await import('../../report/text/anomalies.ts')).describeAnomalies(assessment.anomalies) +
         (await import('../../report/text/result.ts')).describeKnown(assessment.expectations);
   const { drawnFailure } = await import('../../report/text/timeline.ts');
-  // What is not a terminal has lines of any length, but nobody reads long ones.
+  // Output that is not a terminal has no width limit, but long lines are hard to read.
   const width = (process.stdout.isTTY ? process.stdout.columns : undefined) ?? 100;
   const text = explain(verdict, {
     draw: (failure) => drawnFailure(failure, width - 2),

@@ -4,7 +4,7 @@ import { CheckProgress } from './progress.ts';
 import { bar } from '../../report/text/live-block.ts';
 import { fakeOutput, FakeTerminal } from '../../dev/testing/fake-terminal.ts';
 
-test('a check that takes long tells what was read, what was decided, and what is left', () => {
+test('a long check reports the bytes read, the keys decided and the remaining time', () => {
   let now = 0;
   const stream = fakeOutput();
   const said: string[] = [];
@@ -27,7 +27,7 @@ test('a check that takes long tells what was read, what was decided, and what is
   ]);
 });
 
-test('a short one says nothing, and a terminal is left as it was', () => {
+test('a short check prints no progress, and the progress line is erased at the end', () => {
   let now = 0;
   const stream = fakeOutput({ columns: 80 });
   const said: string[] = [];
@@ -44,7 +44,7 @@ test('a short one says nothing, and a terminal is left as it was', () => {
   expect(said.at(-1)).toContain('\u001B[J');
 });
 
-test('on a terminal a bar shows how much of the file was read, and then how many keys are decided', () => {
+test('on a terminal, a progress bar shows the bytes read and then the keys decided', () => {
   let now = 0;
   const terminal = new FakeTerminal(80);
   const stream = fakeOutput({ columns: 80 });

@@ -5,13 +5,13 @@ import type { OutputStream } from '../../report/text/coloured.ts';
 import { bar, isLive, LiveBlock } from '../../report/text/live-block.ts';
 
 const BAR_COLUMNS = 24;
-/** Who waits for less wants to see the verdict, and nothing else. */
+/** A check that finishes within this time prints no progress. */
 const SILENT_NS = 2 * SECOND;
 const EVERY_NS = { terminal: SECOND / 2, log: 10 * SECOND };
 
 /**
- * How far a check has come, on standard error: on a terminal a line that changes, elsewhere a line now and
- * then.
+ * Reports the progress of a check on stderr: as a live line on a terminal, otherwise as periodic
+ * log lines.
  */
 export class CheckProgress implements Disposable {
   readonly #file: string;
@@ -19,12 +19,12 @@ export class CheckProgress implements Disposable {
   readonly #block: LiveBlock | undefined;
   readonly #now: () => number;
   readonly #begin: number;
-  /** When the part began that goes on now. */
-  #partBegin: number;
-  #said: number;
+  /** The start time of the current phase (reading or checking). */
+  #phaseStart: number;
+  #reportedAt: number;
   #isReading = true;
 
-  /** @param options - `now`: monotonic, in nanoseconds */
+  /** @param options - `now` returns monotonic time in nanoseconds */
   constructor(
     file: string,
     {
@@ -42,44 +42,44 @@ export class CheckProgress implements Disposable {
     this.#block = isLive(stream, { json }) ? new LiveBlock(stream) : undefined;
     this.#now = now;
     this.#begin = now();
-    this.#partBegin = this.#begin;
-    this.#said = this.#begin;
+    this.#phaseStart = this.#begin;
+    this.#reportedAt = this.#begin;
   }
 
-  /** So many bytes of the file were read. @param size - undefined where nobody knows it */
+  /** Reports the number of bytes read. `size` is undefined if the input size is unknown. */
   read({ position, size }: { readonly position: number; readonly size: number | undefined }): void {
     const of = size === undefined ? '' : ` of ${formatSize(size)}`;
-    this.#say(
+    this.#report(
       `${formatSize(position)}${of} read`,
       size === undefined ? undefined : position / size,
     );
   }
 
   decided({ keysDecided, keysTotal, keysInvalid }: JudgeProgress): void {
-    if (this.#isReading) this.#partBegin = this.#now();
+    if (this.#isReading) this.#phaseStart = this.#now();
     this.#isReading = false;
     const failed = keysInvalid === 0 ? '' : `, ${keysInvalid} not linearizable`;
     const keys = `${keysDecided} of ${keysTotal} keys decided${failed}`;
-    this.#say(keys, keysDecided / keysTotal);
+    this.#report(keys, keysDecided / keysTotal);
   }
 
   [Symbol.dispose](): void {
     this.#block?.erase();
   }
 
-  /** If it goes on as it did, in nanoseconds. */
-  #left(share: number): number | undefined {
-    return share > 0 ? (1 / share - 1) * (this.#now() - this.#partBegin) : undefined;
+  /** Extrapolates the remaining time of the current phase, in nanoseconds. */
+  #remainingNs(share: number): number | undefined {
+    return share > 0 ? (1 / share - 1) * (this.#now() - this.#phaseStart) : undefined;
   }
 
-  /** @param share - how much of this part is done, where that is known */
-  #say(what: string, share: number | undefined): void {
+  /** @param share - the completed fraction of the current phase, if known */
+  #report(what: string, share: number | undefined): void {
     const now = this.#now();
     const every = this.#block === undefined ? EVERY_NS.log : EVERY_NS.terminal;
-    if (now - this.#begin < SILENT_NS || now - this.#said < every) return;
-    this.#said = now;
-    const leftNs = share === undefined ? undefined : this.#left(share);
-    // Less is over before it is read.
+    if (now - this.#begin < SILENT_NS || now - this.#reportedAt < every) return;
+    this.#reportedAt = now;
+    const leftNs = share === undefined ? undefined : this.#remainingNs(share);
+    // An estimate under one second would be outdated before anyone reads it.
     const isSoon = leftNs === undefined || leftNs < SECOND;
     const line = `${what}${isSoon ? '' : `, about ${formatDuration(leftNs)} left`}`;
     if (this.#block === undefined) this.#stream.write(`${this.#file}: ${line}\n`);

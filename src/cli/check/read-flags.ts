@@ -3,13 +3,13 @@ import type { FirstState, FirstStates, Reading } from '../../analysis/histories/
 import { usageError } from '../../lib/failure-message.ts';
 import { integerFlag } from '../../experiments/run/flag-values.ts';
 
-/** How a history is to be read, as the parser gives it. */
+/** The flags that control how a history file is parsed. */
 export interface ReadFlags {
   readonly format?: string;
   readonly nil?: 'absent' | 'unknown';
-  /** Each a value for all keys, or KEY=VALUE. */
+  /** Each entry is a value for all keys, or KEY=VALUE. */
   readonly initial?: string | readonly string[];
-  /** What the accounts of a bank hold together: a short form of `initial`. */
+  /** The total balance of all bank accounts, which is a shorthand for `initial`. */
   readonly total?: string;
   readonly values?: 'text';
   readonly independent?: boolean;
@@ -51,9 +51,9 @@ async function formatFlag(name: string): Promise<FormatName> {
   for (const format of FORMATS.keys()) if (format === name) return format;
   throw usageError({
     code: 'GONG-E262',
-    what: `there is no format "${name}"`,
+    what: `unknown format "${name}"`,
     why: `known formats: ${[...FORMATS.keys()].join(', ')}`,
-    fix: 'pass one of them with --format, or leave it out: it is found by what the file begins with',
+    fix: 'pass one of them with --format, or omit the flag to detect the format',
   });
 }
 
@@ -61,7 +61,7 @@ function totalFlag(text: string): string {
   return String(integerFlag('--total', text, { min: 0, max: Number.MAX_SAFE_INTEGER }));
 }
 
-/** What parses as JSON is for all keys, as is `unknown`; else it begins with a key. */
+/** Parses `--initial`. JSON or `unknown` applies to all keys; any other value must be KEY=VALUE. */
 function initialFlags(
   texts: readonly string[],
   spelled = (state: Json): Json => state,
@@ -90,7 +90,7 @@ function stateOf(text: string): FirstState | undefined {
   }
 }
 
-/** Keys and values may both have an equals sign in them. */
+/** Splits KEY=VALUE. Both the key and the value may contain an equals sign. */
 function keyAndState(text: string): readonly [string, FirstState] {
   for (let at = text.indexOf('='); at > 0; at = text.indexOf('=', at + 1)) {
     const state = stateOf(text.slice(at + 1));
@@ -98,9 +98,9 @@ function keyAndState(text: string): readonly [string, FirstState] {
   }
   throw usageError({
     code: 'GONG-E261',
-    what: `--initial takes a value as JSON, KEY=VALUE, or unknown, not ${text}`,
-    why: 'what stands there is no JSON',
-    fix: 'write a number as 0, a text as \'"a"\', that of one key as x=0',
+    what: `--initial expects a JSON value, KEY=VALUE or unknown, but got ${text}`,
+    why: 'the value is not valid JSON',
+    fix: 'write a number as 0, a string as \'"a"\', and the value of one key as x=0',
   });
 }
 
@@ -111,9 +111,9 @@ async function textOf(file: string): Promise<string> {
   } catch (cause) {
     throw usageError({
       code: 'GONG-E263',
-      what: `the mapping ${file} cannot be read`,
-      why: cause instanceof Error ? cause.message : String(cause),
-      fix: 'pass the path of a file as gong explain-format shows one',
+      what: `cannot read the mapping file ${file}`,
+      why: errorMessage(cause),
+      fix: 'pass the path of a mapping file; gong explain-format shows examples',
     });
   }
 }

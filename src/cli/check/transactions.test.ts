@@ -25,17 +25,17 @@ function gong(args: readonly string[], input: string | Buffer = WRITE_SKEW) {
   return { code: status, out: stdout, error: stderr };
 }
 
-test('transactions must be strictly serializable, or keep what --isolation asks for', () => {
+test('transactions are checked for strict serializability unless --isolation names another level', () => {
   const { code, out } = gong(['-']);
   expect(code).toBe(1);
   expect(out).toContain('ISOLATION BROKEN  strict-serializable');
-  expect(out).toContain('T1 read x before T2 appended 1 to it');
-  expect(out).toContain('strongest isolation that this history keeps: strong-snapshot-isolation');
+  expect(out).toMatch(/T1 read x .*T2 appended 1/);
+  expect(out).toMatch(/strongest .*: strong-snapshot-isolation/);
   expect(gong(['-', '--isolation', 'snapshot-isolation']).code).toBe(0);
   expect(gong(['-', '--isolation', 'serializable']).code).toBe(1);
 });
 
-test('--json tells all levels and anomalies, and readers of other verdicts understand it', () => {
+test('--json reports all isolation levels and anomalies in a line that the verdict parser accepts', () => {
   const { code, out } = gong(['-', '--json']);
   expect(code).toBe(1);
   expect(readCheckLine(out)).toMatchObject({
@@ -53,7 +53,7 @@ test.each([
   { args: ['--isolation', 'perfect'], code: 'GONG-E390' },
   { args: ['--engine', 'wgl'], code: 'GONG-E392' },
   { args: ['--isolation', 'serializable', '--model', 'register'], code: 'GONG-E392' },
-])('$args is refused', ({ args, code }) => {
+])('checking transactions with $args is a usage error', ({ args, code }) => {
   const ended = gong(['-', ...args]);
   expect(ended.code).toBe(64);
   expect(ended.error).toContain(code);
@@ -61,7 +61,7 @@ test.each([
 
 const REGISTERS = WRITE_SKEW.replaceAll('append', 'w').replaceAll('[]', 'null');
 
-test('transactions on registers are judged by their isolation', () => {
+test('register transactions are checked against the isolation level', () => {
   expect(gong(['-'], REGISTERS)).toMatchObject({
     code: 1,
     out: expect.stringContaining('write skew'),
@@ -69,7 +69,7 @@ test('transactions on registers are judged by their isolation', () => {
   expect(gong(['-', '--isolation', 'snapshot-isolation'], REGISTERS).code).toBe(0);
 });
 
-test('in EDN, a read of nil found its register absent, unless --nil says otherwise', () => {
+test('in EDN transactions, a read of nil means an absent key unless --nil overrides it', () => {
   using directory = mkdtempDisposableSync(join(tmpdir(), 'gong-nil-'));
   const file = join(directory.path, 'history.edn');
   writeFileSync(file, REGISTERS.replaceAll(/"(\w+)":?/g, ':$1 ').replaceAll('null', 'nil'));
@@ -82,7 +82,7 @@ test('in EDN, a read of nil found its register absent, unless --nil says otherwi
   expect(gong([file, '--nil', 'unknown']).code).toBe(0);
 });
 
-test('--json of registers has the fields of the model multi-register, and the levels', () => {
+test('--json for register transactions has the multi-register fields and the isolation levels', () => {
   const byModel = JSON.parse(gong(['-', '--json', '--model', 'multi-register'], REGISTERS).out);
   const both = JSON.parse(gong(['-', '--json'], REGISTERS).out);
   expect(Object.keys(both)).toEqual(expect.arrayContaining(Object.keys(byModel)));
@@ -94,13 +94,13 @@ test.each([
   { name: 'a repeated value', texts: ['wx1', 'wx1', 'rx1'], args: [] },
   { name: '0 for nil', texts: ['rx0', 'wx1'], args: [] },
   { name: 'initial values', texts: ['rx5', 'wx1'], args: ['--initial', 'unknown'] },
-])('registers with $name are judged as one object', ({ texts, args }) => {
+])('register transactions with $name are checked for linearizability as one object', ({ texts, args }) => {
   const { code, out } = gong(['-', ...args], linesOf(shortly(texts), 'registers'));
   expect(out).toContain('LINEARIZABLE');
   expect(code).toBe(0);
 });
 
-test('logs that stand one after the other count in the order of their times', () => {
+test('concatenated logs are checked in timestamp order', () => {
   const times = [30, 40, 10, 20];
   const text = linesOf(shortly(['ax1', 'rx'])).replaceAll(
     /"index":\d/g,
@@ -110,7 +110,7 @@ test('logs that stand one after the other count in the order of their times', ()
   expect(gong(['-', '--order', 'lines'], text).code).toBe(1);
 });
 
-test('a file of list transactions does not load the rest of the checker', () => {
+test('checking list transactions does not load the linearizability checker', () => {
   const hook =
     'import m from "node:module"; m.registerHooks({ load: (url, its, next) => (console.error(url), next(url, its)) })';
   const args = ['--import', `data:text/javascript,${hook}`, DOOR, 'check', '-'];
@@ -119,7 +119,7 @@ test('a file of list transactions does not load the rest of the checker', () => 
   expect(stderr).not.toContain('checker/index.ts');
 });
 
-test('--explain-dir writes the anomalies, also those that the level allows', () => {
+test('--explain-dir also writes anomalies that the isolation level allows', () => {
   using directory = mkdtempDisposableSync(join(tmpdir(), 'gong-explain-'));
   expect(gong(['-', '--isolation', 'read-committed', '--explain-dir', directory.path]).code).toBe(
     0,
@@ -129,7 +129,7 @@ test('--explain-dir writes the anomalies, also those that the level allows', () 
   );
 });
 
-test('--explain-dir of registers also writes a minimal history', () => {
+test('--explain-dir also writes a minimal history for register transactions', () => {
   using directory = mkdtempDisposableSync(join(tmpdir(), 'gong-explain-'));
   const file = (name: string): string => join(directory.path, name);
   writeFileSync(file('history.jsonl'), REGISTERS);
@@ -149,7 +149,7 @@ test.each([[[]], [['--order', 'lines']]])(
   },
 );
 
-test('a history in which no transaction ended proves nothing', () => {
+test('a history in which no transaction completed proves nothing', () => {
   const begun = WRITE_SKEW.slice(0, WRITE_SKEW.indexOf('{"type":"ok"'));
   const { code, out, error } = gong(['-'], begun);
   expect(code).toBe(5);
@@ -158,7 +158,7 @@ test('a history in which no transaction ended proves nothing', () => {
 });
 
 const hasCorpus = await present('corpus');
-describe.runIf(hasCorpus)('histories of Elle', () => {
+describe.runIf(hasCorpus)('example histories from Elle', () => {
   test.each([
     {
       file: 'paper-example.edn',
@@ -175,13 +175,13 @@ describe.runIf(hasCorpus)('histories of Elle', () => {
       strongest: ['strong-session-serializable'],
       anomalies: ['G-single-realtime'],
     },
-  ])('$file keeps $strongest', ({ file, strongest, anomalies }) => {
+  ])('$file satisfies $strongest', ({ file, strongest, anomalies }) => {
     const path = join(CORPUS, 'elle', file);
     const { code, out } = gong([path, '--json']);
     expect(code).toBe(1);
     const names = anomalies.map((name) => expect.objectContaining({ name }));
     expect(JSON.parse(out)).toMatchObject({ strongest, anomalies: names });
-    // Packed or not, from standard input as well.
+    // Standard input is accepted too, whether compressed or not.
     const piped = gong(['-', '--json'], readFileSync(path));
     expect(JSON.parse(piped.out)).toMatchObject({ strongest });
   });

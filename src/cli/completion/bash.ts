@@ -1,18 +1,18 @@
 import type { KnownCommand } from './commands.ts';
 import { posixTable } from './posix.ts';
 
-/** Also for bash 3.2, which macOS has. */
+/** Generates the bash completion script. The script also works with bash 3.2, which macOS ships. */
 export function bashScript(commands: readonly KnownCommand[]): string {
-  return `# What bash completes of gong. To install it, write it where bash looks for such files:
+  return `# Bash completion for gong. To install it:
 #   mkdir -p ~/.local/share/bash-completion/completions
 #   npx gong completion bash > ~/.local/share/bash-completion/completions/gong
-# or load it in ~/.bashrc: source FILE. For gong by npx: alias gong='npx gong'
+# or load it in ~/.bashrc: source FILE. If you run gong with npx: alias gong='npx gong'
 
 ${posixTable(commands)}
 _gong() {
   local at given flags paths list value previous lead='' behind='' word
   local -a typed
-  # Not COMP_WORDS: bash parts them at colons and equals signs.
+  # COMP_WORDS is unusable, because bash splits it at colons and equals signs.
   read -a typed <<< "\${COMP_LINE:0:COMP_POINT}"
   case "\${COMP_LINE:0:COMP_POINT}" in *[[:space:]]) typed[\${#typed[@]}]='' ;; esac
   local last=$((\${#typed[@]} - 1))
@@ -25,7 +25,7 @@ _gong() {
   if [ -n "$list" ]; then
     case "$value" in *,*) lead=\${value%,*}, ;; esac
   fi
-  # A path stands behind a word that ends with a colon.
+  # A completion that ends with a colon is followed by a path.
   word=\${value#"$lead"} word=\${word%%:*}:
   case " $given " in *" $word "*)
     case "$value" in "$lead$word"*) lead=$lead$word given='' paths=files ;; esac ;;
@@ -39,7 +39,7 @@ _gong() {
     done < <(compgen "$paths" -- "\${value#"$lead"}")
   fi
   case "\${COMPREPLY[0]}" in *[:=]) compopt -o nospace 2> /dev/null ;; esac
-  # Bash replaces only what stands behind the last sign that parts words.
+  # Bash replaces only the text after the last word-break character.
   word=\${COMP_WORDBREAKS//[!:=]/}
   if [ -n "$word" ]; then
     behind=\${value##*[$word]} behind=\${value%"$behind"}

@@ -1,28 +1,28 @@
 import type { Argument, Command, Option } from 'commander';
 
-/** What may stand in one place of a command line. */
+/** The values that an option or argument accepts. */
 export interface Taken {
   readonly words: readonly string[];
   readonly paths: 'files' | 'directories' | undefined;
-  /** Several words, parted by commas. */
+  /** True if the value is a comma-separated list. */
   readonly isList: boolean;
 }
 
 export interface KnownOption {
-  /** `--json`, `-V`. */
+  /** The long and short names, such as `--json` and `-V`. */
   readonly names: readonly string[];
   readonly about: string;
-  /** Undefined when nothing follows it. */
+  /** Undefined if the option takes no value. */
   readonly takes: Taken | undefined;
 }
 
 export interface KnownCommand {
-  /** `image build`; empty for gong itself. */
+  /** The subcommand path, such as `image build`; empty for gong itself. */
   readonly place: string;
-  /** The words that may follow, each with what it is. */
+  /** The subcommands and their descriptions. */
   readonly verbs: ReadonlyMap<string, string>;
   readonly options: readonly KnownOption[];
-  /** What it takes beside options; undefined for nothing. */
+  /** The values of the positional argument; undefined if the command has none. */
   readonly takes: Taken | undefined;
 }
 
@@ -31,7 +31,10 @@ const NAME_OR_FILE = /^(?:.* --target|check --model)$/;
 
 type Words = ReadonlyMap<string, readonly string[]>;
 
-/** Every command of the program as its parser knows it, with the words that Gong knows for each place. */
+/**
+ * Lists every command and subcommand of the parser, with the completions of its options and
+ * arguments.
+ */
 export function commandsOf(program: Command, words: Words): readonly KnownCommand[] {
   return described(program, '', words);
 }
@@ -59,14 +62,14 @@ function described(command: Command, place: string, words: Words): readonly Know
   ];
 }
 
-/** @param place - the command and the option: `run --target` */
+/** @param place - the command and the option, such as `run --target` */
 function takenBy(option: Option, place: string, words: Words): Taken | undefined {
   if (!option.required && !option.optional) return undefined;
   const form = NAME_OR_FILE.test(place) ? '<file>' : (/<.*/.exec(option.flags)?.[0] ?? '');
   return taken(form, option, words.get(place));
 }
 
-/** @param form - how help calls the value: what is called a file, a path or a directory is one */
+/** @param form - the placeholder in the help; `<file>`, `<path>` and `<dir>` complete paths */
 function taken(
   form: string,
   { argChoices }: Pick<Option | Argument, 'argChoices'>,
@@ -80,7 +83,7 @@ function taken(
   };
 }
 
-/** What a list has room for: as far as the first pause. */
+/** Shortens a description to its first clause, so that it fits in a completion menu. */
 function brief(text: string): string {
   return text.split(/[:;(]|, /)[0]?.trim() ?? '';
 }

@@ -31,11 +31,11 @@ afterAll(() => rmSync(place, { recursive: true, force: true }));
 
 const hasShell = (shell: string): boolean => spawnSync(shell, ['-c', 'true']).status === 0;
 
-/** What a shell offers for a line that is typed so far. */
+/** For each shell, a script that prints the completions of the partial line in `$LINE`. */
 const OFFERS = {
-  // As bash does on Tab, which parts words at colons and equals signs.
+  // This mimics Tab in bash, which splits words at colons and equals signs.
   bash: `source .bash; COMP_LINE=$LINE COMP_POINT=\${#LINE}; _gong; printf '%s\\n' "\${COMPREPLY[@]}"`,
-  // Its widgets need a terminal: this is all that stands before them.
+  // The zsh widgets need a terminal, so only the lookup functions are tested.
   zsh: `compdef() {}; source .zsh; _gong_place \${=LINE}; _gong_known \${\${=LINE}[-1]}; print -l \${=given} $paths`,
   fish: 'source .fish; complete -C "$LINE"',
 } as const;
@@ -48,7 +48,7 @@ function offered(shell: Shell, line: string): readonly string[] {
     env: { ...process.env, HOME: place, LINE: line },
   });
   expect(stderr).toBe('');
-  // Fish tells what each is, behind a tab.
+  // Fish appends a description after a tab.
   return stdout.split('\n').flatMap((one) => (one === '' ? [] : [one.split('\t')[0] ?? '']));
 }
 
@@ -75,7 +75,7 @@ test.each([
   ['gong explain-format ', [...MODELS.keys()]],
   ['gong nemeses ', [...nemeses.keys()]],
   ['gong completion ', [...SHELLS]],
-])('bash offers for "%s" what there is', (line, words) => {
+])('bash completes "%s" with the valid values', (line, words) => {
   expect(offered('bash', line)).toEqual(words);
 });
 
@@ -90,7 +90,7 @@ test.skipIf(!hasShell('fish')).each([
   ['gong run --target my', ['my target.ts']],
   ['gong run --results-dir ', ['results/']],
   ['gong check his', ['history.jsonl']],
-])('fish offers for "%s" what there is', (line, words) => {
+])('fish completes "%s" with the valid values', (line, words) => {
   expect(offered('fish', line)).toEqual(words);
 });
 
@@ -99,36 +99,36 @@ test.skipIf(!hasShell('zsh')).each([
   ['run --target', ['raft', 'etcd', 'consul', 'redis', 'files']],
   ['image build --from', ['official', 'packages']],
   ['report', ['directories']],
-])('zsh knows what follows "%s"', (line, words) => {
+])('the zsh script lists the valid values after "%s"', (line, words) => {
   expect(offered('zsh', line)).toEqual(words);
 });
 
-test.each(SHELLS)('%s reads its script without a complaint', (shell) => {
+test.each(SHELLS)('%s parses its completion script without errors', (shell) => {
   if (!hasShell(shell)) return;
   const checked = spawnSync(shell, ['-n', `.${shell}`], { cwd: place, encoding: 'utf8' });
   expect(checked).toMatchObject({ status: 0, stderr: '' });
 });
 
 test.each(SHELLS)(
-  'the script for %s says how it is installed, and has what the program has',
+  'the %s script contains installation instructions and every completion',
   (shell) => {
     const script = scripts.get(shell) ?? '';
     expect(script.split('\n').slice(0, 5).join('\n')).toContain(`npx gong completion ${shell} >`);
     const known = [...knownWords()];
     for (const [, words] of known) for (const word of words) expect(script).toContain(word);
-    // A place that no command has would be left out silently.
+    // Completions for an option that no command has would be dropped silently.
     const options = known.flatMap(([where]) => / --(.*)$/.exec(where)?.[1] ?? []);
     for (const one of options) expect(script).toMatch(new RegExp(`(--|-l )${one}\\b`));
   },
 );
 
-test('words need no quotes in any shell', () => {
+test('no completion needs shell quoting', () => {
   for (const words of knownWords().values()) {
     for (const word of words) expect(word).toMatch(/^[\w.:=/-]+$/);
   }
 });
 
-test('another shell is refused with those that there are', () => {
+test('gong completion rejects an unknown shell and lists the supported shells', () => {
   const { status, stderr } = spawnSync(process.execPath, [DOOR, 'completion', 'tcsh'], {
     encoding: 'utf8',
   });

@@ -2,11 +2,11 @@ import type { KnownCommand, KnownOption, Taken } from './commands.ts';
 
 export function fishScript(commands: readonly KnownCommand[]): string {
   const places = commands.filter(({ place }) => place !== '').map(({ place }) => `' ${place}'`);
-  return `# What fish completes of gong. To install it:
+  return `# Fish completion for gong. To install it:
 #   npx gong completion fish > ~/.config/fish/completions/gong.fish
-# For gong by npx: alias --save gong 'npx gong'
+# If you run gong with npx: alias --save gong 'npx gong'
 
-# Whether the words before the cursor name this command.
+# Succeeds if the words before the cursor select the given subcommand.
 function __gong_at
     set -l at ''
     for word in (commandline -opc)[2..-1]
@@ -39,12 +39,12 @@ function optionOf({ names, about, takes }: KnownOption): string {
   return `${flags.join('')}${value} -d ${quoted(about)}`;
 }
 
-/** A word that ends with a colon has a path behind it. */
+/** A completion that ends with a colon is followed by a path. */
 function hasPaths({ words, paths }: Taken): boolean {
   return paths === 'files' || words.some((word) => word.endsWith(':'));
 }
 
-/** `-F` for files, beside words as well. */
+/** Formats the value completions for fish. `-F` adds file names to the listed words. */
 function valueOf({ words, paths, isList }: Taken): string {
   if (isList)
     return ` -a ${quoted(`(__fish_complete_list , "string split ' ' '${words.join(' ')}'")`)}`;

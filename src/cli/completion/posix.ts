@@ -1,9 +1,9 @@
 import type { KnownCommand, Taken } from './commands.ts';
 
 /**
- * The part that bash and zsh read alike. `_gong_place` puts together in `at` which command the words before the
- * cursor name. `_gong_known` says what may follow there: `given` are words, `flags` options, `paths` is
- * `files` or `directories`, `list` is set where commas part the words. Without any of them nobody knows.
+ * Generates the functions that bash and zsh share. `_gong_place` stores the current subcommand in
+ * `at`. `_gong_known` sets the completions: `given` holds values, `flags` options, `paths` is
+ * `files` or `directories`, and `list` is set for comma-separated values.
  */
 export function posixTable(commands: readonly KnownCommand[]): string {
   const places = commands.filter(({ place }) => place !== '').map(({ place }) => `' ${place}'`);
@@ -30,7 +30,7 @@ ${commands.map(commandCase).join('\n')}
 `;
 }
 
-/** What follows an option that takes a value: this, and nothing else. */
+/** Generates the cases for options that take a value. Only that value can follow such an option. */
 function optionCases({ place, options }: KnownCommand): readonly string[] {
   return options.flatMap(({ names, takes }) => {
     if (takes === undefined) return [];

@@ -1,4 +1,4 @@
-/** For which there is a script: what `gong completion` takes. */
+/** The shells that `gong completion` supports. */
 export const SHELLS = ['bash', 'zsh', 'fish'] as const;
 
 export type Shell = (typeof SHELLS)[number];

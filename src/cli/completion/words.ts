@@ -14,8 +14,9 @@ import { STARTED } from '../../experiments/run/clusters.ts';
 import { TARGETS } from '../../targets/index.ts';
 
 /**
- * What Gong knows that options and arguments take, by their place: `run --workload`, `nemeses kind`. What the
- * parser itself knows (`choices`) is not repeated here. A word that ends with a colon has a path behind it.
+ * Returns the completions for each option and argument, keyed like `run --workload` or
+ * `nemeses kind`. The parser's own `choices` are not repeated here. A completion that ends with a
+ * colon is followed by a path.
  */
 export function knownWords(): ReadonlyMap<string, readonly string[]> {
   const targets = [...TARGETS.values()].map((make) => make());

@@ -3,10 +3,10 @@ import { posixTable } from './posix.ts';
 
 export function zshScript(commands: readonly KnownCommand[]): string {
   return `#compdef gong
-# What zsh completes of gong. To install it, write it into a directory of $fpath:
+# Zsh completion for gong. To install it, write it into a directory of $fpath:
 #   mkdir -p ~/.zfunc && npx gong completion zsh > ~/.zfunc/_gong
 # and in ~/.zshrc: fpath=(~/.zfunc $fpath); autoload -Uz compinit && compinit
-# For gong by npx: alias gong='npx gong'
+# If you run gong with npx: alias gong='npx gong'
 
 ${posixTable(commands)}
 _gong() {
@@ -17,16 +17,16 @@ _gong() {
   case "$PREFIX" in -*) given="$given $flags" paths='' ;; esac
   [[ -z "$given$paths" ]] && given=$flags
   [[ -n "$list" ]] && compset -P '*,'
-  # A path stands behind a word that ends with a colon.
+  # A completion that ends with a colon is followed by a path.
   word=\${PREFIX%%:*}:
   if [[ "$PREFIX" == "$word"* && " $given " == *" $word "* ]]; then
     compset -P 1 '*:'
     given='' paths=files
   fi
-  local -a whole begun
-  whole=(\${(M)\${=given}:#*[^:=]}) begun=(\${(M)\${=given}:#*[:=]})
-  compadd -a whole
-  compadd -S '' -a begun
+  local -a full prefixes
+  full=(\${(M)\${=given}:#*[^:=]}) prefixes=(\${(M)\${=given}:#*[:=]})
+  compadd -a full
+  compadd -S '' -a prefixes
   case "$paths" in
     files) _files ;;
     directories) _files -/ ;;

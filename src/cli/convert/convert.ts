@@ -12,23 +12,22 @@ import { exitCodeOf, failureMessage, stackOf, usageError } from '../../lib/failu
 import { type ReadFlags, readingOf } from '../check/read-flags.ts';
 import { onSignals } from '../../lib/processes/signals.ts';
 
-/** The options of `gong convert` as the parser gives them. */
 export interface ConvertFlags extends ReadFlags {
-  /** A file, or a directory: one that is there, or is to be made and ends with a slash. */
+  /** The output file, or a directory that exists or ends with a slash. */
   readonly output?: string;
   readonly to?: string;
   readonly verbose?: boolean;
 }
 
-/** What `--to` may name. */
+/** The formats that `--to` accepts. */
 export const TO_FLAGS: readonly string[] = [...WRITERS.keys()];
 
 /**
- * `gong convert`: histories in another format. What that cannot say is told.
+ * `gong convert`: converts histories, and warns about data that the output format cannot represent.
  *
- * @returns the worst exit code of all, where they go into a directory
- * @throws UserError of one file by itself, as `convertFile`; GONG-E260, GONG-E267, and those of `readingOf` and
- *   `convertedNames`
+ * @returns the most severe exit code, when converting into a directory
+ * @throws UserError GONG-E260, GONG-E267, the errors of `parseReadFlags` and `convertedNames`, and
+ *   for a single file those of `convertFile`
  */
 export async function convertVerb(
   files: readonly string[],
@@ -37,14 +36,14 @@ export async function convertVerb(
   const { output } = flags;
   const directory = output !== undefined && isDirectory(output) ? output : undefined;
   const format = formatOf(flags, directory !== undefined);
-  const makeWriter = defined(WRITERS.get(format), 'a format that can be written');
+  const makeWriter = defined(WRITERS.get(format), 'a writable format');
   const reading = await readingOf(flags);
   if (directory === undefined && files.length > 1) throw severalInOne(files.length, output);
   const histories = await Promise.all(files.map(historyAt));
   const [history = STANDARD_INPUT] = histories;
   const names = directory === undefined ? [] : convertedNames(histories, directory, format);
-  // What is printed may end anywhere; of files none is left half written.
-  using signals = output === undefined ? undefined : onSignals('no other file is written');
+  // Standard output may be cut off anywhere, but no output file is left half written.
+  using signals = output === undefined ? undefined : onSignals('no more files will be written');
   const conversion = { reading, makeWriter, signal: signals?.signal };
   try {
     if (directory !== undefined) {
@@ -62,7 +61,10 @@ export async function convertVerb(
   }
 }
 
-/** What a directory or an archive holds; the path as it came where that cannot be told: reading it says why. */
+/**
+ * Returns the history inside a directory or archive. On failure it returns the path unchanged, and
+ * reading it reports the error.
+ */
 function historyAt(file: string): Promise<string> {
   return findHistory(file).then(
     ({ path: found }) => found,
@@ -70,7 +72,7 @@ function historyAt(file: string): Promise<string> {
   );
 }
 
-/** One after the other; one that cannot be converted does not keep the others from it. */
+/** Converts files in sequence. An error in one file does not stop the others. */
 async function convertAll(
   files: readonly string[],
   names: readonly string[],
@@ -109,20 +111,20 @@ function isDirectory(output: string): boolean {
   try {
     return statSync(output).isDirectory();
   } catch {
-    // Whoever writes there tells what is wrong with it.
+    // The later write reports the error.
     return false;
   }
 }
 
-/** Named, or told by the name of the file that is written; else Gong's own. */
+/** Returns the format from `--to`, otherwise from the output file's extension, otherwise JSONL. */
 function formatOf({ to, output = '' }: ConvertFlags, isIntoDirectory: boolean): WritableFormat {
   const told = to ?? (isIntoDirectory ? '' : path.extname(output).slice(1).toLowerCase());
   for (const format of WRITERS.keys()) if (format === told) return format;
   if (to === undefined) return 'jsonl';
   throw usageError({
     code: 'GONG-E260',
-    what: `no history can be written as "${to}"`,
-    why: `formats that can be written: ${TO_FLAGS.join(', ')}`,
+    what: `unknown output format "${to}"`,
+    why: `output formats: ${TO_FLAGS.join(', ')}`,
     fix: 'pass one of them with --to',
   });
 }
@@ -131,7 +133,7 @@ function severalInOne(count: number, output: string | undefined): Error {
   return usageError({
     code: 'GONG-E267',
     what: `${count} histories cannot be written to ${output ?? 'standard output'}`,
-    why: 'one after the other they would be no history; each needs a file of its own',
-    fix: 'pass a directory with --output: one that is there, or a name that ends with / for a new one',
+    why: 'concatenated histories are not a valid history, so each needs a separate file',
+    fix: 'pass a directory with --output: an existing one, or a new name ending in /',
   });
 }

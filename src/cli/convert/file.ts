@@ -7,27 +7,27 @@ import type { Reading } from '../../analysis/histories/read.ts';
 import { writeWholeFrom } from '../../results/whole-file.ts';
 import { usageError } from '../../lib/failure-message.ts';
 
-/** What is the same for all files of one command. */
+/** The conversion options shared by all files of one command. */
 export interface Conversion {
   readonly reading: Reading;
   readonly makeWriter: () => HistoryWriter;
-  /** Ends it in the middle of a file. */
+  /** Aborts the conversion, even in the middle of a file. */
   readonly signal?: AbortSignal | undefined;
 }
 
-/** A sentence each, for people. */
+/** The warnings of one conversion. */
 export interface Converted {
-  /** What there is to say of the reading. */
+  /** Notes on how the input was parsed. */
   readonly remarks: readonly string[];
-  /** What the other format cannot say. */
+  /** Descriptions of the data that the output format cannot represent. */
   readonly losses: readonly string[];
 }
 
 /**
- * One history in another format. A file that is there stays as it is unless all of the history can be read.
+ * Converts one history. An existing output file is replaced only if the whole history can be read.
  *
- * @param output - standard output where it is undefined
- * @throws UserError like `historyEvents`; GONG-E041, GONG-E107; the reason of the signal
+ * @param output - undefined for standard output
+ * @throws UserError GONG-E041, GONG-E107, the errors of `historyEvents`, or the signal's reason
  */
 export async function convertFile(
   file: string,
@@ -36,7 +36,8 @@ export async function convertFile(
 ): Promise<Converted> {
   const writer = makeWriter();
   const remarks: string[] = [];
-  // Whoever writes the lines would take a mistake in the history for one of the disk.
+  // The file writer would report a parse error as a disk error, so the original error is saved
+  // here.
   let failure: unknown;
   const lines = async function* (): AsyncGenerator<string, void, void> {
     try {
@@ -55,20 +56,20 @@ export async function convertFile(
   return { remarks, losses: writer.losses };
 }
 
-/** What to do where a file cannot be written. */
+/** The suggested fix when the output file cannot be written. */
 export const OTHER_OUTPUT =
-  'pass with --output what can be written, in a directory that is there and has space left';
+  'pass a writable path with --output, in an existing directory with free space';
 
 const JOINED =
-  'the file consists of several logs, whose events are written in the order of their times; --order lines keeps their order';
+  'the file consists of several logs, which were merged by timestamp; --order lines keeps the line order';
 const RUNS_BACK =
-  'times run back, and a pipe is converted in the order of its lines; for joined logs: --order time';
+  'timestamps decrease, but piped input is converted in line order; for concatenated logs, pass --order time';
 
 async function* written(
   file: string,
   parts: Omit<Conversion, 'makeWriter'> & {
     readonly writer: HistoryWriter;
-    /** Takes what there is to say of the reading. */
+    /** Receives notes on how the input was parsed. */
     readonly remarks: string[];
   },
 ): AsyncGenerator<string, void, void> {
@@ -85,7 +86,7 @@ async function* written(
   let runsBack = false;
   for (;;) {
     const step = await events.next();
-    // A pipe may have ended for the same reason: what came of it is no whole history.
+    // The same signal may have closed the input pipe, in which case the history is incomplete.
     signal?.throwIfAborted();
     if (step.done === true) {
       remarks.push(...step.value.remarks, ...(runsBack && isOpen ? [RUNS_BACK] : []));
@@ -104,12 +105,12 @@ async function* written(
   throw usageError({
     code: 'GONG-E107',
     what: `${file} proves nothing`,
-    why: 'there is no operation in it',
-    fix: 'pass a history; --format says how it is written, where that is not found',
+    why: 'it contains no operations',
+    fix: 'pass a history file, and use --format if the format is not detected',
   });
 }
 
-/** One piece after the other has left; whoever reads them may stop reading (`| head`). */
+/** Writes chunks to stdout one at a time, and stops if the reader closes the pipe (`| head`). */
 async function print(lines: AsyncIterable<string>): Promise<void> {
   for await (const text of lines) {
     const { promise, resolve } = Promise.withResolvers<boolean>();

@@ -4,12 +4,11 @@ import { STANDARD_INPUT } from '../../analysis/histories/source.ts';
 import { usageError } from '../../lib/failure-message.ts';
 
 /**
- * Where each of several histories goes: it stands in the directory as it does in the folder that all of them
- * share, so that those that Jepsen calls `history.edn`, each in a folder of its own, stay apart.
+ * Returns the output path of each history. Paths keep their position relative to the inputs' common
+ * ancestor, so that Jepsen's many `history.edn` files do not collide.
  *
- * @returns one name for each file, in their order
- * @throws UserError (`usage`) GONG-E267 standard input has no name, GONG-E268 two files would get the same one,
- *   GONG-E269 what is written would take the place of a history that is read
+ * @throws UserError (`usage`) GONG-E267 for standard input, GONG-E268 if two outputs collide,
+ *   GONG-E269 if an output would overwrite an input
  */
 export function convertedNames(
   files: readonly string[],
@@ -34,7 +33,7 @@ export function convertedNames(
   return names;
 }
 
-/** The innermost folder that holds all of them. */
+/** Returns the deepest directory that contains all inputs. */
 function sharedFolder(inputs: readonly string[]): string {
   const [first = [], ...others] = inputs.map((input) => path.dirname(input).split(path.sep));
   const length = first.findIndex((name, i) => others.some((its) => its[i] !== name));
@@ -44,9 +43,9 @@ function sharedFolder(inputs: readonly string[]): string {
 function nameless(directory: string): Error {
   return usageError({
     code: 'GONG-E267',
-    what: `standard input has no name for a file in ${directory}`,
-    why: 'files in a directory are called as those that they were read from',
-    fix: 'convert it by itself, with the name of a file behind --output',
+    what: `cannot convert standard input into the directory ${directory}`,
+    why: 'output files are named after their input files',
+    fix: 'convert standard input separately, and pass a file name with --output',
   });
 }
 
@@ -54,16 +53,16 @@ function sameName(name: string, files: readonly string[]): Error {
   return usageError({
     code: 'GONG-E268',
     what: `${files.join(' and ')} would both be written to ${name}`,
-    why: 'they differ in nothing but their endings, or are the same file',
-    fix: 'convert one of them by itself, with a name of its own behind --output',
+    why: 'they differ only in their extensions, or are the same file',
+    fix: 'convert one of them separately, and pass another file name with --output',
   });
 }
 
 function replacesInput(name: string, file: string): Error {
   return usageError({
     code: 'GONG-E269',
-    what: `${file} would be written to ${name}, which is one of the histories to read`,
-    why: 'what is written may say less than what was read',
+    what: `converting ${file} would overwrite the input file ${name}`,
+    why: 'a conversion can lose data',
     fix: 'pass another directory with --output',
   });
 }

@@ -8,12 +8,12 @@ import { labelsOf } from '../../clusters/docker/labels.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { EngineFacts, EngineFailure, Powers } from './facts.ts';
 
-/** On a machine where a container takes longer, others keep it busy, and this is not what matters most. */
+/** If the probe container takes longer, the machine is overloaded and the probe is skipped. */
 const TRIAL_MS_MAX = 10_000;
 
 /**
- * What a pod does to its own network, tried in one: each word that is printed is something that works. Full
- * paths, since busybox has a `tc` of its own.
+ * Tests the network commands that faults need and prints one word per working feature. It uses full
+ * paths because busybox has its own `tc`.
  */
 const TRIAL = `
 try() { word=$1; shift; "$@" >/dev/null 2>&1 && echo "$word"; }
@@ -31,11 +31,14 @@ try loop grep -q ' loop$' /proc/devices
 try freezer sh -c "test -e /sys/fs/cgroup/cgroup.freeze || grep -q '^freezer.*1$' /proc/cgroups"
 `;
 
-/** Looks at the engine that `gong run --cluster docker` would use. No image is fetched or made. */
+/**
+ * Probes the Docker engine that `gong run --cluster docker` would use, without pulling or building
+ * an image.
+ */
 export async function lookAtEngine(): Promise<EngineFacts | EngineFailure> {
   try {
     const engine = await connectEngine();
-    // With it comes a bundler, which nobody needs without an engine.
+    // This module loads a bundler, so it is imported only if an engine exists.
     const { findImage } = await import('../../clusters/docker/images/index.ts');
     const names = Object.keys(RECIPES) as readonly ImageName[];
     const images = await Promise.all(names.map((name) => findImage(engine, name)));
@@ -62,7 +65,7 @@ export async function lookAtEngine(): Promise<EngineFacts | EngineFailure> {
   }
 }
 
-/** The container ends, and goes, by itself, whatever becomes of us. */
+/** Runs the probe container, which exits and removes itself even if Gong is killed. */
 async function tryPowers({ docker }: Engine, image: string): Promise<Powers> {
   const container = await docker.createContainer({
     Image: image,
@@ -73,7 +76,7 @@ async function tryPowers({ docker }: Engine, image: string): Promise<Powers> {
     HostConfig: { AutoRemove: true, NetworkMode: 'none', CapAdd: ['NET_ADMIN', 'NET_RAW'] },
   });
   const output = await container.attach({ stream: true, stdout: true, stderr: true });
-  // It may be gone before the question arrives.
+  // The container may be removed before the wait request arrives.
   const gone = container.wait({ condition: 'removed' }).catch(() => {});
   await container.start();
   const words = (await text(output)).split(/\s+/);

@@ -45,13 +45,13 @@ function checksOf({ machine: own, containers, systems }: Diagnosis): readonly Ch
   return [...own, ...containers, ...systems];
 }
 
-/** The checks that are not ok, by name. */
+/** Returns the status of each failed check, by name. */
 function troubles(facts: Facts): Readonly<Record<string, string>> {
   const bad = checksOf(diagnose(facts)).filter(({ status }) => status !== 'ok');
   return Object.fromEntries(bad.map(({ name, status }) => [name, status]));
 }
 
-test('on a machine that has everything all is ok, and everything works', () => {
+test('every check passes and every run mode works on a fully equipped machine', () => {
   const diagnosis = diagnose(fit);
   expect(troubles(fit)).toEqual({});
   expect(diagnosis.isFit).toBe(true);
@@ -69,16 +69,16 @@ test.each<[string, Partial<MachineFacts>, Readonly<Record<string, string>>]>([
   ['a slow clock', { clock: { source: 'hpet', stepNs: 70 } }, { clock: 'warning' }],
   ['a coarse clock', { clock: { source: undefined, stepNs: 1e6 } }, { clock: 'warning' }],
   [
-    'a full disk',
+    'a nearly full disk',
     { disks: machine.disks.map((disk) => ({ ...disk, freeBytes: GIB })) },
     { results: 'warning', scratch: 'warning' },
   ],
   [
-    'a directory of somebody else',
+    'an unwritable directory',
     { disks: machine.disks.map((disk) => ({ ...disk, isWritable: false })) },
     { results: 'cannot', scratch: 'cannot' },
   ],
-])('%s', (_, part, expected) => {
+])('gong doctor flags a machine with %s', (_, part, expected) => {
   const facts: Facts = { ...fit, machine: { ...machine, ...part } };
   expect(troubles(facts)).toEqual(expected);
   const cannot = Object.values(expected).includes('cannot');
@@ -87,17 +87,17 @@ test.each<[string, Partial<MachineFacts>, Readonly<Record<string, string>>]>([
   expect(diagnosis.ways.every(({ works }) => works === !cannot)).toBe(true);
 });
 
-test('in a container of the engine Gong says which one it takes for its own', () => {
+test('gong doctor names the container that Gong itself runs in', () => {
   const { containers } = diagnose({ ...fit, engine: { ...engine, inside: 'dev' } });
   expect(containers).toContainEqual(
-    expect.objectContaining({ name: 'network', status: 'ok', found: 'by dev' }),
+    expect.objectContaining({ name: 'network', status: 'ok', found: 'in dev' }),
   );
 });
 
 describe('without Docker', () => {
   const facts: Facts = { ...fit, engine: noEngine };
 
-  test('processes work all the same', () => {
+  test('runs with local processes still work', () => {
     const { isFit, ways } = diagnose(facts);
     expect(isFit).toBe(true);
     expect(ways.filter(({ works }) => !works).map(({ command }) => command)).toEqual([
@@ -105,7 +105,7 @@ describe('without Docker', () => {
     ]);
   });
 
-  test('the fix is a command of the platform, or to forget a DOCKER_HOST that leads nowhere', () => {
+  test('the suggested fix depends on the platform, or unsets a wrong DOCKER_HOST', () => {
     const fixOf = (some: Facts): string | undefined => {
       const [check] = diagnose(some).containers;
       return check === undefined || check.status === 'ok' ? undefined : check.fix;
@@ -117,7 +117,7 @@ describe('without Docker', () => {
     expect(fixOf({ ...facts, engine: named })).toBe('unset DOCKER_HOST');
   });
 
-  test('etcd that is not installed cannot be run; in containers it can', () => {
+  test('an etcd that is not installed can run only in containers', () => {
     const etcd = { version: undefined };
     expect(diagnose({ ...facts, etcd }).ways.at(-1)).toEqual({
       command: 'npx gong run --target etcd',
@@ -130,7 +130,7 @@ describe('without Docker', () => {
   });
 });
 
-test('a container that takes no iptables rules cannot be cut off; what is missing else is a warning', () => {
+test('missing iptables support rules out container runs, and other missing features are warnings', () => {
   const none = { iptables: [], queues: [], hasFreezer: false, hasLoopDevices: false };
   const facts: Facts = { ...fit, engine: { ...engine, powers: none } };
   expect(troubles(facts)).toEqual({
@@ -142,13 +142,13 @@ test('a container that takes no iptables rules cannot be cut off; what is missin
   expect(diagnose(facts).ways.map(({ works }) => works)).toEqual([true, false, true]);
 });
 
-test('what could not be tried is no promise', () => {
+test('a skipped container probe gives a warning', () => {
   for (const powers of ['no image', 'too slow'] as const) {
     expect(troubles({ ...fit, engine: { ...engine, powers } })).toEqual({ faults: 'warning' });
   }
 });
 
-describe('for people', () => {
+describe('gong doctor text output', () => {
   const bad: Facts = {
     machine: {
       ...machine,
@@ -162,19 +162,19 @@ describe('for people', () => {
     etcd: { version: undefined },
   };
 
-  test.each([fit, bad, { ...bad, engine: noEngine }])('it fits into 80 columns', (facts) => {
+  test.each([fit, bad, { ...bad, engine: noEngine }])('every line fits in 80 columns', (facts) => {
     const text = describeDiagnosis(diagnose(facts), fakeOutput());
     expect(text.split('\n').filter((line) => line.length > 80)).toEqual([]);
   });
 
-  test('colours add nothing that is not said', () => {
+  test('coloured output has the same text as plain output', () => {
     const plain = describeDiagnosis(diagnose(bad), fakeOutput());
     const colourful = describeDiagnosis(diagnose(bad), fakeOutput({ columns: 80 }));
     expect(colourful).not.toBe(plain);
     expect(stripVTControlCharacters(colourful)).toBe(plain);
   });
 
-  test('each fix stands on a line of its own, whole', () => {
+  test('each fix command is printed unwrapped on its own line', () => {
     const lines = describeDiagnosis(diagnose(bad), fakeOutput({ columns: 40, colourDepth: 1 }));
     const fixes = checksOf(diagnose(bad)).flatMap((c) => (c.status === 'ok' ? [] : [c.fix]));
     expect(fixes.length).toBeGreaterThan(4);

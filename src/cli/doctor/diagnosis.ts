@@ -9,54 +9,54 @@ import type {
   Powers,
 } from './facts.ts';
 
-/** One thing that was looked at, and what it means for runs on this machine. */
+/** The result of one check of this machine. */
 export type Check = {
   readonly name: string;
-  /** What there is, in a few words. */
+  /** A short description of what was found. */
   readonly found: string;
-  /** What it matters for, in a few words. */
+  /** A short description of what the checked resource is needed for. */
   readonly why: string;
 } & (
   | { readonly status: 'ok' }
-  /** `fix` is a command that can be pasted. */
+  /** `fix` is a command that can be pasted into a shell. */
   | { readonly status: 'warning' | 'cannot'; readonly fix: string; readonly detail?: string }
 );
 
-/** Whether a kind of run works here. */
+/** Whether one kind of run works on this machine. */
 export interface Way {
-  /** The command that begins such a run. */
+  /** The command that starts such a run. */
   readonly command: string;
   readonly works: boolean;
 }
 
 export interface Diagnosis {
-  /** What every run needs. */
+  /** The checks for every run. */
   readonly machine: readonly Check[];
-  /** What `--cluster docker` needs. */
+  /** The checks for `--cluster docker`. */
   readonly containers: readonly Check[];
-  /** Stores that others wrote. */
+  /** The checks for third-party systems. */
   readonly systems: readonly Check[];
   readonly ways: readonly Way[];
-  /** True when `gong run` works as it is: with the reference node, as processes. */
+  /** True if a default `gong run` works, with the reference node as local processes. */
   readonly isFit: boolean;
 }
 
 const MIB = 2 ** 20;
 const GIB = 2 ** 30;
-/** What the checker may use unless `--budget` says otherwise, and what five nodes and clients take. */
+/** Enough memory for the checker's default budget, five nodes and the clients. */
 const MEMORY_AMPLE = 3 * GIB;
 const MEMORY_MIN = 512 * MIB;
-/** A night of runs; one short run. */
+/** The ample size holds a nightly suite, and the minimum holds one short run. */
 const DISK_AMPLE = 5 * GIB;
 const DISK_MIN = 100 * MIB;
 const FILES_AMPLE = 1_024;
 const FILES_MIN = 256;
-/** Latencies are some hundred microseconds. */
+/** The clock must resolve latencies of a few hundred microseconds. */
 const CLOCK_STEP_NS_MAX = 10_000;
-/** Each reading of these takes as long as some requests. */
+/** Reading one of these clock sources takes as long as several requests. */
 const SLOW_CLOCKS = ['hpet', 'acpi_pm', 'jiffies', 'refined-jiffies'];
 
-/** What the facts mean. Pure. */
+/** Evaluates the collected facts. This function performs no I/O. */
 export function diagnose({ machine, engine, etcd }: Facts): Diagnosis {
   const { platform } = machine;
   const own = [
@@ -92,7 +92,7 @@ function coresOf({ cores, load }: MachineFacts): Check {
     why: 'for nodes, clients, checker',
   };
   if (load > 1.5 * cores) {
-    const detail = 'others keep them busy: latencies measured now say little';
+    const detail = 'the CPUs are busy, so latencies measured now are unreliable';
     return { ...facts, status: 'warning', detail, fix: 'ps aux -r | head' };
   }
   if (cores > 1) return { ...facts, status: 'ok' };
@@ -101,7 +101,7 @@ function coresOf({ cores, load }: MachineFacts): Check {
 
 function memoryOf({ memoryBytes }: MachineFacts): Check {
   const found = `${size(memoryBytes)} free`;
-  const facts = { name: 'memory', found, why: 'the checker may take 2 GiB' };
+  const facts = { name: 'memory', found, why: 'checker uses up to 2 GiB' };
   if (memoryBytes >= MEMORY_AMPLE) return { ...facts, status: 'ok' };
   return {
     ...facts,
@@ -115,7 +115,7 @@ function diskOf({ use, directory, isWritable, freeBytes }: DiskFacts): Check {
   const facts = {
     name: isResults ? 'results' : 'scratch',
     found: isWritable ? `${size(freeBytes)} free` : 'not writable',
-    why: isResults ? 'histories, logs, reports' : 'data of nodes',
+    why: isResults ? 'histories, logs, reports' : 'node data directories',
   };
   if (isWritable && freeBytes >= DISK_AMPLE) return { ...facts, status: 'ok' };
   if (isWritable && freeBytes >= DISK_MIN) {
@@ -135,9 +135,9 @@ function diskOf({ use, directory, isWritable, freeBytes }: DiskFacts): Check {
 }
 
 function filesOf({ filesMax }: MachineFacts): Check {
-  const why = 'each connection takes one';
+  const why = 'one per connection';
   if (filesMax === undefined) return { name: 'files', status: 'ok', found: 'limit unknown', why };
-  const found = filesMax === Infinity ? 'no limit' : `${filesMax} at once`;
+  const found = filesMax === Infinity ? 'no limit' : `limit ${filesMax}`;
   if (filesMax >= FILES_AMPLE) return { name: 'files', status: 'ok', found, why };
   const status = filesMax < FILES_MIN ? 'cannot' : 'warning';
   return { name: 'files', status, found, why, fix: 'ulimit -n 4096' };
@@ -151,7 +151,7 @@ function portsOf({ ports, platform }: MachineFacts): Check {
   return {
     ...facts,
     status: 'cannot',
-    found: 'too few are free',
+    found: 'too few free',
     detail: ports.failure,
     fix: platform === 'linux' ? 'ss -ltnp' : 'lsof -nP -iTCP -sTCP:LISTEN',
   };
@@ -161,19 +161,19 @@ function clockOf({ clock: { source, stepNs } }: MachineFacts): Check {
   const facts = {
     name: 'clock',
     found: `${source === undefined ? '' : `${source}, `}${formatDuration(stepNs)} steps`,
-    why: 'latencies are measured by it',
+    why: 'measures latencies',
   };
   const isSlow = source !== undefined && SLOW_CLOCKS.includes(source);
   if (!isSlow && stepNs <= CLOCK_STEP_NS_MAX) return { ...facts, status: 'ok' };
   return {
     ...facts,
     status: 'warning',
-    detail: 'measured latencies are coarse; verdicts do not depend on it',
+    detail: 'latency measurements are coarse; verdicts are not affected',
     fix: 'cat /sys/devices/system/clocksource/*/available_clocksource',
   };
 }
 
-/** In a word each, and what to type, by the code of the error that a run would end with. */
+/** A short description and a fix command for each Docker error code. */
 const ENGINE_FAILURES: Readonly<
   Record<string, { readonly found: string; readonly linux: string; readonly other: string }>
 > = {
@@ -188,12 +188,12 @@ const ENGINE_FAILURES: Readonly<
     other: 'open -a Docker',
   },
   'GONG-E202': {
-    found: 'no permission',
+    found: 'permission denied',
     linux: 'sudo usermod -aG docker "$USER" && newgrp docker',
     other: 'open -a Docker',
   },
   'GONG-E209': {
-    found: 'no client for it',
+    found: 'client library missing',
     linux: 'npm ci',
     other: 'npm ci',
   },
@@ -210,10 +210,10 @@ function withoutEngine(failure: EngineFailure, platform: string): Check {
   return {
     name: 'engine',
     status: 'cannot',
-    found: known?.found ?? 'no answer',
+    found: known?.found ?? 'no response',
     why: 'runs nodes in containers',
     detail: `${failure.what}: ${failure.why}`,
-    // Without a client no other engine can be used either.
+    // Without the client library, no other engine would work either.
     fix:
       failure.dockerHost === undefined || failure.code === 'GONG-E209' ? fix : 'unset DOCKER_HOST',
   };
@@ -230,26 +230,26 @@ function withEngine(engine: EngineFacts): readonly Check[] {
   ];
 }
 
-/** Published ports are out of reach there. */
+/** Inside a container, Gong cannot reach published ports and joins the nodes' network instead. */
 function sharedNetwork(container: string): Check {
-  const found = `by ${container.slice(0, 20)}`;
-  return { name: 'network', status: 'ok', found, why: "Gong's container joins the nodes'" };
+  const found = `in ${container.slice(0, 20)}`;
+  return { name: 'network', status: 'ok', found, why: 'Gong joins the node network' };
 }
 
 function untried(reason: 'no image' | 'too slow'): Check {
-  const facts = { name: 'faults', status: 'warning', found: 'not tried' } as const;
-  const why = 'what can be broken';
+  const facts = { name: 'faults', status: 'warning', found: 'not tested' } as const;
+  const why = 'container fault support';
   return reason === 'no image'
     ? { ...facts, why, fix: 'npx gong image build tools && npx gong doctor' }
-    : { ...facts, why, detail: 'the engine is too busy to start a container', fix: 'docker ps' };
+    : { ...facts, why, detail: 'Docker is too busy to start a container', fix: 'docker ps' };
 }
 
 function imagesOf({ imagesMissing, hasPackages }: EngineFacts): Check {
-  const facts = { name: 'images', why: 'what the containers run' };
+  const facts = { name: 'images', why: 'container images for nodes' };
   if (imagesMissing.length === 0) return { ...facts, status: 'ok', found: 'all built' };
   const detail = hasPackages
-    ? 'the first run builds those that it needs, which takes a minute'
-    : 'the first run builds what it needs, for which the engine must reach a registry';
+    ? 'the first run builds the images that it needs, which takes about a minute'
+    : 'the first run builds the images that it needs, which requires access to a registry';
   return {
     ...facts,
     status: 'warning',
@@ -264,7 +264,7 @@ function powersOf({ iptables, queues, hasFreezer, hasLoopDevices }: Powers): rea
   const pauses = { name: 'pauses', why: 'pause' };
   const rates = { name: 'rates', why: 'bandwidth' };
   const disks = { name: 'disks', why: 'power failure, lost writes' };
-  // Delays are made by proxies: what the kernel has for them is often missing.
+  // Proxies inject delays, because the kernel's netem module is often missing.
   const netem = queues.includes('netem') ? 'tbf, netem' : 'tbf; no netem needed';
   const module = (name: string): string => `sudo modprobe ${name}`;
   return [
@@ -290,7 +290,7 @@ function etcdOf({ version }: EtcdFacts, platform: string): Check {
     ...facts,
     status: 'warning',
     found: 'not installed',
-    detail: 'it runs in containers all the same, and as processes once it is installed',
+    detail: 'etcd can still run in containers; install it to run it as local processes',
     fix: platform === 'linux' ? 'sudo apt-get install -y etcd-server' : 'brew install etcd',
   };
 }
@@ -312,7 +312,7 @@ function waysOf(has: {
   ];
 }
 
-/** `18.8 GiB`. */
+/** Formats a size such as `18.8 GiB`. */
 function size(bytes: number): string {
   return bytes >= GIB ? `${(bytes / GIB).toFixed(1)} GiB` : `${Math.floor(bytes / MIB)} MiB`;
 }

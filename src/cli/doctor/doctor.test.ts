@@ -8,7 +8,7 @@ import type { DoctorJson } from './doctor.ts';
 
 const DOOR = path.join(import.meta.dirname, '../gong.mjs');
 
-test('without Docker gong doctor says so, and that runs on this machine work all the same', () => {
+test('without Docker, gong doctor reports that only local runs work', () => {
   const { status, stdout, stderr } = spawnSync(process.execPath, [DOOR, 'doctor', '--json'], {
     encoding: 'utf8',
     env: { ...process.env, DOCKER_HOST: 'unix:///nowhere/docker.sock' },
@@ -25,12 +25,12 @@ test('without Docker gong doctor says so, and that runs on this machine work all
   });
 });
 
-describe.runIf(hasEngine)('with an engine', () => {
-  test('what containers may do is tried in one, which is gone afterwards', async () => {
+describe.runIf(hasEngine)('with Docker', () => {
+  test('the capability probe runs in a container and removes it afterwards', async () => {
     const engine = engineHere();
     await ensureImage(engine, 'tools');
     const facts = await lookAtEngine();
-    // On a machine that is too busy it may not be found out.
+    // The probe may time out on a busy machine.
     if (!('powers' in facts) || facts.powers === 'too slow') return;
     expect(facts).toMatchObject({ version: engine.version });
     expect(facts.imagesMissing).not.toContain('tools');

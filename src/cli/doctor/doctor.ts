@@ -4,18 +4,17 @@ import { lookAtEtcd, lookAtMachine } from './machine.ts';
 import { describeDiagnosis } from './text.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 
-/** The options of `gong doctor` as the parser gives them. */
 export interface DoctorFlags {
   readonly resultsDir: string;
   readonly json?: boolean;
 }
 
-/** What `gong doctor --json` prints. */
+/** The output of `gong doctor --json`. */
 export interface DoctorJson extends Diagnosis {
   readonly schema: 1;
 }
 
-/** `gong doctor`: what works on this machine, and how to get what does not. */
+/** `gong doctor`: checks this machine for missing tools and resources, and suggests fixes. */
 export async function doctorVerb({ resultsDir, json }: DoctorFlags): Promise<ExitCode> {
   const [machine, engine] = await Promise.all([lookAtMachine(resultsDir), lookAtEngine()]);
   const diagnosis = diagnose({ machine, engine, etcd: lookAtEtcd() });

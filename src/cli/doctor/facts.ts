@@ -1,4 +1,4 @@
-/** What was found on this machine, before anybody says what it means. */
+/** The raw observations of this machine, which `diagnose` evaluates. */
 export interface Facts {
   readonly machine: MachineFacts;
   readonly engine: EngineFacts | EngineFailure;
@@ -6,27 +6,27 @@ export interface Facts {
 }
 
 export interface MachineFacts {
-  /** As Node names it: `linux`, `darwin`. */
+  /** The value of `process.platform`. */
   readonly platform: string;
   readonly nodeVersion: string;
   readonly cores: number;
-  /** Processes that ran or wanted to, on average over the last minute. */
+  /** The one-minute load average. */
   readonly load: number;
-  /** What a new process may have. */
+  /** The memory available to a new process. */
   readonly memoryBytes: number;
   readonly disks: readonly DiskFacts[];
-  /** Files and connections that a process may have open; undefined where that cannot be told. */
+  /** The limit on open file descriptors; undefined if it cannot be determined. */
   readonly filesMax: number | undefined;
   readonly ports: {
     readonly needed: number;
     readonly nodes: number;
-    /** Why so many are not free; undefined when they are. */
+    /** The reason why the ports could not be claimed; undefined on success. */
     readonly failure: string | undefined;
   };
   readonly clock: {
-    /** `tsc`, `hpet`; undefined where the kernel does not tell. */
+    /** The clock source, such as `tsc` or `hpet`; undefined if the kernel does not expose it. */
     readonly source: string | undefined;
-    /** The smallest step that was seen. */
+    /** The smallest observed clock increment. */
     readonly stepNs: number;
   };
 }
@@ -38,40 +38,40 @@ export interface DiskFacts {
   readonly freeBytes: number;
 }
 
-/** An engine that answers. */
+/** Facts about a reachable Docker engine. */
 export interface EngineFacts {
   readonly version: string;
   readonly apiVersion: string;
-  /** The name of its container that Gong runs in; undefined when Gong runs outside. */
+  /** The name of the container that Gong runs in; undefined outside a container. */
   readonly inside?: string | undefined;
-  /** Those of Gong that are not there yet. */
+  /** Gong's images that are not built yet. */
   readonly imagesMissing: readonly string[];
-  /** Debian's packages can be had here, of which they are made without a registry. */
+  /** True if Debian packages are available, from which images can be built without a registry. */
   readonly hasPackages: boolean;
-  /** Or why they were not tried: there is no image for it yet, or the engine took too long. */
+  /** The container capabilities, or the reason why the probe was skipped. */
   readonly powers: Powers | 'no image' | 'too slow';
 }
 
-/** What containers may do to each other, without any right on their machine. */
+/** The fault injection features that work in containers without privileges on the host. */
 export interface Powers {
-  /** Those that take all the rules that Gong makes. */
+  /** The iptables backends that accept all of Gong's rules. */
   readonly iptables: readonly ('nft' | 'legacy')[];
-  /** Of a network device: a rate; delays, which Gong makes without. */
+  /** The available queueing disciplines: tbf limits bandwidth; netem is optional. */
   readonly queues: readonly ('tbf' | 'netem')[];
   readonly hasFreezer: boolean;
   readonly hasLoopDevices: boolean;
 }
 
-/** Why no engine can be used, as `gong run --cluster docker` would say it. */
+/** The error that `gong run --cluster docker` would report. */
 export interface EngineFailure {
   readonly code: string;
   readonly what: string;
   readonly why: string;
-  /** `DOCKER_HOST`, which may name the wrong one. */
+  /** The value of `DOCKER_HOST`, which may point to the wrong engine. */
   readonly dockerHost: string | undefined;
 }
 
 export interface EtcdFacts {
-  /** Of the one in PATH; undefined without. */
+  /** The version of the etcd in PATH; undefined if there is none. */
   readonly version: string | undefined;
 }

@@ -6,12 +6,12 @@ import path from 'node:path';
 import { claimPorts, portCount } from '../../clusters/local/ports.ts';
 import type { DiskFacts, EtcdFacts, MachineFacts } from './facts.ts';
 
-/** As many as `gong run` starts. */
+/** The default number of nodes of `gong run`. */
 const NODES = 5;
 const CLOCK_READS = 10_000;
 const CLOCK_SOURCE = '/sys/devices/system/clocksource/clocksource0/current_clocksource';
 
-/** Looks at what every run needs, wherever its nodes are. It leaves nothing behind. */
+/** Probes the resources that every run needs, without leaving files behind. */
 export async function lookAtMachine(resultsDir: string): Promise<MachineFacts> {
   return {
     platform: process.platform,
@@ -26,7 +26,7 @@ export async function lookAtMachine(resultsDir: string): Promise<MachineFacts> {
   };
 }
 
-/** The directory need not be there yet: then its nearest ancestor counts, where it would be made. */
+/** Probes a directory, or its nearest existing ancestor if it does not exist yet. */
 async function lookAtDisk(use: DiskFacts['use'], directory: string): Promise<DiskFacts> {
   let place = path.resolve(directory);
   while (!existsSync(place)) place = path.dirname(place);
@@ -40,7 +40,10 @@ async function lookAtDisk(use: DiskFacts['use'], directory: string): Promise<Dis
   return { use, directory, isWritable, freeBytes: bavail * bsize };
 }
 
-/** Asked of a shell, since Node does not tell, and as a node would have it: Node passes its own limit on. */
+/**
+ * Reads the open file limit from a child shell. Node has no API for it, and nodes inherit the same
+ * limit.
+ */
 function filesMax(): number | undefined {
   try {
     const said = execFileSync('sh', ['-c', 'ulimit -n'], { encoding: 'utf8' }).trim();
@@ -55,7 +58,7 @@ async function portFailure(): Promise<string | undefined> {
     await using _claimed = await claimPorts(portCount(NODES));
     return undefined;
   } catch (error) {
-    return error instanceof Error ? error.message : String(error);
+    return errorMessage(error);
   }
 }
 
@@ -74,11 +77,11 @@ function clockStepNs(): number {
   return step;
 }
 
-/** The etcd that `--target etcd` would start as processes. */
+/** Probes the etcd executable that `--target etcd` would start. */
 export function lookAtEtcd(): EtcdFacts {
   try {
     const said = execFileSync('etcd', ['--version'], { encoding: 'utf8', stdio: 'pipe' });
-    return { version: /etcd Version: (\S+)/.exec(said)?.[1] ?? 'of an unknown version' };
+    return { version: /etcd Version: (\S+)/.exec(said)?.[1] ?? 'unknown version' };
   } catch {
     return { version: undefined };
   }

@@ -4,12 +4,12 @@ import { formatTable } from '../../report/text/table.ts';
 import type { Check, Diagnosis } from './diagnosis.ts';
 
 const LOOKS = { ok: 'green', warning: 'yellow', cannot: 'red' } as const;
-/** Of the columns before what was found. */
+/** The width of the status column, including its margins. */
 const INDENT = ' '.repeat(11);
 
 /**
- * For people: a row for each check, and below it what to do where something is to be done. No line of a fix
- * is broken, since it is there to be pasted.
+ * Formats one row per check, with the fix below it. Fix commands are never wrapped, so that they
+ * can be pasted.
  */
 export function describeDiagnosis(diagnosis: Diagnosis, stream: OutputStream): string {
   const { machine, containers, systems, ways } = diagnosis;
@@ -18,7 +18,7 @@ export function describeDiagnosis(diagnosis: Diagnosis, stream: OutputStream): s
     ['Containers', containers],
     ['Other systems', systems],
   ] as const;
-  // All groups have the same columns.
+  // All groups share the same column widths.
   const all = groups.flatMap(([, checks]) => checks);
   const rows = formatTable(
     all.map(({ status, name, found, why }) => [status.padEnd(7), name, found, why]),
@@ -31,7 +31,7 @@ export function describeDiagnosis(diagnosis: Diagnosis, stream: OutputStream): s
   ]);
   return [
     ...sections.flat(),
-    styleText('bold', 'What works here', { stream }),
+    styleText('bold', 'Available run modes', { stream }),
     ...ways.map(({ command, works }) => {
       const word = works ? 'yes    ' : 'no     ';
       return `  ${styleText(works ? 'green' : 'red', word, { stream })}  ${command}`;
@@ -49,7 +49,7 @@ function linesOf(check: Check, row: string, stream: OutputStream): readonly stri
   return [first, ...detail, `${INDENT}fix  ${styleText('bold', check.fix, { stream })}`];
 }
 
-/** Broken between words, each line below what was found. */
+/** Wraps text at word boundaries and indents each line. */
 function wrapped(text: string, columns: number): readonly string[] {
   const lines: string[] = [];
   let line = '';

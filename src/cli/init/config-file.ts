@@ -1,17 +1,17 @@
-/** What the first suite of a repository tests. */
+/** The suite that `gong init` writes. */
 export interface FirstSuite {
-  /** As `--target` takes it. */
+  /** The value for `--target`. */
   readonly target: string;
   readonly name: string;
-  /** The first of them suits every such store. */
+  /** The first workload must suit every store of this kind, because the first run uses it. */
   readonly workloads: readonly [string, ...string[]];
-  /** Of `gong run` for this store. */
+  /** The options of `gong run` for this store. */
   readonly options: Readonly<Record<string, string | number>>;
-  /** Which faults to add, and when. */
+  /** A comment for the generated file that suggests more faults. */
   readonly hint: string;
 }
 
-/** The text of `gong.config.ts`. */
+/** Generates `gong.config.ts`. */
 export function configFile({ target, name, workloads, options, hint }: FirstSuite): string {
   const written = Object.entries(options)
     .map(([option, value]) => `${option}: ${typeof value === 'number' ? value : quoted(value)}`)

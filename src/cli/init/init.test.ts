@@ -11,7 +11,9 @@ import { ScratchProject } from '../../dev/testing/scratch-project.ts';
 
 const DOOR = path.resolve(import.meta.dirname, '../gong.mjs');
 
-/** Runs `gong init` in an empty folder, beside a server that says this of its version. */
+/**
+ * Runs `gong init` in an empty directory against a server that returns the given version document.
+ */
 async function initBeside(version: object, flags: readonly string[] = []) {
   const asked: (string | undefined)[] = [];
   const server = createServer((request, response) => {
@@ -33,7 +35,7 @@ async function initBeside(version: object, flags: readonly string[] = []) {
 
 const OF_ETCD = { etcdserver: '3.5.16', etcdcluster: '3.5.0' };
 
-test("for etcd it writes a suite with Gong's own target, and no target file", async () => {
+test('for etcd, gong init writes a suite with the built-in target and no target file', async () => {
   const { address, config, files } = await initBeside(OF_ETCD);
   expect(files).toEqual(['gong.config.ts']);
   expect(config).toContain(
@@ -41,13 +43,13 @@ test("for etcd it writes a suite with Gong's own target, and no target file", as
   );
 });
 
-test('for any other store it writes a target file', async () => {
+test('for a store other than etcd, gong init writes a target file', async () => {
   const { config, files } = await initBeside({ version: '1.0' });
   expect(files).toEqual(['gong-target.ts', 'gong.config.ts']);
   expect(config).toContain("target: './gong-target.ts'");
 });
 
-test('a store is not asked what it is when somebody says how to read it', async () => {
+test('gong init does not probe for etcd when --read is given', async () => {
   const { asked, files } = await initBeside(OF_ETCD, ['--read', 'GET /kv/{key}']);
   expect(files).toContain('gong-target.ts');
   expect(asked).toEqual([]);

@@ -16,7 +16,6 @@ import { requestForm } from './request-form.ts';
 import { targetFile } from './target-file.ts';
 import { type CiService, WORKFLOWS } from './workflow.ts';
 
-/** The options of `gong init` as the parser gives them. */
 export interface InitFlags {
   readonly address?: string;
   readonly read?: string;
@@ -27,7 +26,7 @@ export interface InitFlags {
   readonly check: boolean;
 }
 
-/** Of `--base-port`. */
+/** The range of `--base-port`. */
 const PORTS = { min: 1024, max: 32_767 };
 
 const TARGET_FILE = 'gong-target.ts';
@@ -37,14 +36,14 @@ const OWN_STORE = {
   target: `./${TARGET_FILE}`,
   name: 'store',
   workloads: ['rw-register'],
-  hint: "Add 'kill' if the store is to keep its data when it crashes, and 'partition' if it has several nodes.",
+  hint: "Add 'kill' if the store must survive crashes, and 'partition' if it has several nodes.",
 } as const;
 
 const ETCD = {
   target: 'etcd',
   name: 'etcd',
   workloads: ['register', 'append', 'lock'],
-  hint: "Without endpoints Gong starts nodes of its own. Those bear 'kill' and 'partition', too.",
+  hint: "Without endpoints, Gong starts its own nodes, which also support 'kill' and 'partition'.",
 } as const;
 
 const USUAL = {
@@ -54,21 +53,21 @@ const USUAL = {
 } as const;
 
 const QUESTIONS = {
-  address: 'Where does the store answer?',
-  read: 'How is a key read?',
-  write: 'How is it written?',
+  address: 'URL of the store?',
+  read: 'Request that reads a key?',
+  write: 'Request that writes a key?',
 } as const;
 
 /**
- * `gong init`: writes what a repository needs for its nights, and does a first run.
+ * `gong init`: writes the files for nightly tests and performs a first run.
  *
- * @returns how the first run ended
+ * @returns the exit code of the first run
  * @throws UserError (`usage`)
  */
 export async function initVerb(flags: InitFlags): Promise<ExitCode> {
   if (flags.ci !== 'none') oneOf('--ci', flags.ci, Object.keys(WORKFLOWS));
   const answered = await answers(flags).catch((error: unknown) => {
-    // Ctrl-C, or the end of what is typed.
+    // The user pressed Ctrl-C, or the input ended.
     if (error instanceof Error && error.name === 'AbortError') return undefined;
     throw error;
   });
@@ -97,20 +96,20 @@ export async function initVerb(flags: InitFlags): Promise<ExitCode> {
   if (existing !== undefined) process.stdout.write(formatKeptConfig(existing, suite));
   if (workflow !== undefined && 'note' in workflow) process.stdout.write(`${workflow.note}\n`);
   if (!flags.check) return EXIT.pass;
-  process.stdout.write('\na first run of 10 s:\n');
+  process.stdout.write('\nstarting a first run of 10 s:\n');
   return firstRun(suite);
 }
 
 function formatKeptConfig(file: string, { target, name, options, workloads }: FirstSuite): string {
   const suite = JSON.stringify({ targets: [{ target, name, options }], workloads });
-  return `kept ${file}, which was there\nwarning: no suite was added. To test this store, ${file} needs one like this:\n  ${suite}\n`;
+  return `kept ${file} (already exists)\nwarning: no suite was added. To test this store, add a ` + `suite like this to ${file}:\n  ${suite}\n`;
 }
 
 interface Answers extends Record<keyof typeof USUAL, string> {
   readonly isOfEtcd: boolean;
 }
 
-/** Flags first, then what people say, then what is usual. */
+/** Takes each setting from its flag, otherwise from a prompt, otherwise from the default. */
 async function answers(flags: InitFlags): Promise<Answers> {
   const isAsked = flags.yes !== true && process.stdin.isTTY;
   using terminal = isAsked
@@ -122,9 +121,9 @@ async function answers(flags: InitFlags): Promise<Answers> {
     return answer.trim() === '' ? undefined : answer.trim();
   };
   const address = await ask('address');
-  // Whoever says how a store is started or spoken to knows what it is.
+  // A user who passes these flags has a custom store, so etcd detection is skipped.
   const isKnown = [flags.start, flags.read, flags.write].some((flag) => flag !== undefined);
-  // Only an address that somebody gave is asked.
+  // Only an address that the user gave is probed, never the default.
   if (address !== undefined && !isKnown && (await isEtcd(address))) {
     return { ...USUAL, address, isOfEtcd: true };
   }
@@ -136,13 +135,16 @@ async function answers(flags: InitFlags): Promise<Answers> {
   };
 }
 
-/** A store that Gong starts has one node, at its own port or where its command says. */
+/**
+ * Returns the run options. A store that Gong starts has one node, on a chosen port or on the port
+ * of its address.
+ */
 function optionsFor(address: string, start: string | undefined): Record<string, string | number> {
   if (!/^https?:\/\//.test(address) || !URL.canParse(address)) {
     throw usageError({
       code: 'GONG-E387',
-      what: `--address ${address} is no address of a store`,
-      why: 'gong init writes a target for stores that speak HTTP',
+      what: `--address ${address} is not an HTTP URL`,
+      why: 'gong init generates targets only for HTTP stores',
       fix: `for example --address ${USUAL.address}; for other protocols see docs/own-store.md`,
     });
   }
@@ -152,16 +154,16 @@ function optionsFor(address: string, start: string | undefined): Record<string, 
   if (port <= PORTS.min || port > PORTS.max) {
     throw usageError({
       code: 'GONG-E387',
-      what: `Gong cannot start a store at port ${port}`,
-      why: `it takes ports above ${PORTS.min}, up to ${PORTS.max}`,
-      fix: "let it choose one: --start './my-store --port {port}'",
+      what: `Gong cannot start a store on port ${port}`,
+      why: `the port must be between ${PORTS.min + 1} and ${PORTS.max}`,
+      fix: "let Gong choose the port: --start './my-store --port {port}'",
     });
   }
-  // The first node of a run is reached one above its base port.
+  // The client port of the first node is the base port plus one.
   return { nodes: 1, basePort: port - 1 };
 }
 
-/** @returns what became of it, for people. Nothing is overwritten */
+/** Writes a file unless it exists, and returns a status line. */
 function writeNew({ path: file, text }: { readonly path: string; readonly text: string }): string {
   try {
     mkdirSync(path.dirname(file), { recursive: true });
@@ -169,7 +171,7 @@ function writeNew({ path: file, text }: { readonly path: string; readonly text: 
     return `wrote ${file}`;
   } catch (cause) {
     const isThere = cause instanceof Error && 'code' in cause && cause.code === 'EEXIST';
-    if (isThere) return `kept ${file}, which was there`;
+    if (isThere) return `kept ${file} (already exists)`;
     throw cause instanceof UserError ? cause : cannotWrite(file, cause);
   }
 }
@@ -182,7 +184,7 @@ async function firstRun({ target, workloads, options }: FirstSuite): Promise<Exi
   const child = spawn(process.execPath, [door, 'run', ...what, ...words, '--duration', '10s'], {
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
   });
-  // A terminal's Ctrl-C reaches the run itself, which ends in good order.
+  // Ctrl-C in a terminal also reaches the child, which shuts down cleanly.
   const wait = (): void => {};
   process.on('SIGINT', wait);
   const [code] = (await once(child, 'exit')) as [number | null];

@@ -1,10 +1,13 @@
 import { usageError } from '../../lib/failure-message.ts';
 
-/** How a store is asked over HTTP: `PUT /kv/{key} {value}`, `GET /get?key={key} .value`. */
+/** An HTTP request template, such as `PUT /kv/{key} {value}` or `GET /get?key={key} .value`. */
 export interface RequestForm {
   readonly method: string;
   readonly path: string;
-  /** Of a write: its body. Of a read: where in the answer's JSON the value stands, as `.value`. */
+  /**
+   * For a write, the request body. For a read, the path of the value in the JSON response, such as
+   * `.value`.
+   */
   readonly rest: string | undefined;
 }
 
@@ -16,18 +19,18 @@ export function requestForm(flag: '--read' | '--write', text: string): RequestFo
   const where = isRead ? path : `${path} ${rest ?? '{value}'}`;
   const problem =
     method === ''
-      ? 'it has no method and no path'
+      ? 'it must start with a method and a path'
       : !`${path} ${isRead ? '' : (rest ?? '')}`.includes('{key}')
-        ? 'it does not say where the key stands: {key}'
+        ? 'it has no {key} placeholder'
         : !isRead && !where.includes('{value}')
-          ? 'it does not say where the value stands: {value}'
+          ? 'it has no {value} placeholder'
           : isRead && rest !== undefined && !/^(\.[\w$]+)+$/.test(rest)
-            ? 'what follows the path names a member of a JSON answer, such as .value'
+            ? 'the text after the path must select a field of the JSON response, such as .value'
             : undefined;
   if (problem === undefined) return { method, path, rest };
   throw usageError({
     code: 'GONG-E386',
-    what: `${flag} ${text} is no request`,
+    what: `${flag} ${text} is not a valid request template`,
     why: problem,
     fix: isRead
       ? "for example --read 'GET /kv/{key}'"
@@ -35,7 +38,10 @@ export function requestForm(flag: '--read' | '--write', text: string): RequestFo
   });
 }
 
-/** A template of TypeScript that fills in the key and the value. @param encode - around each inserted text */
+/**
+ * Generates a TypeScript template literal that fills in the key and the value. `encode` wraps each
+ * inserted expression.
+ */
 export function templateOf(text: string, encode: (expression: string) => string): string {
   const literal = text.replaceAll(/[\\`]|\$\{/g, (found) => `\\${found}`);
   const filled = literal

@@ -9,7 +9,7 @@ test.each([
   ['A=1 \\\n  B=2 ./store', 'A=1 \\\n  B=2 exec ./store'],
   ['cd db && A=1 ./store "a && b"', 'cd db && A=1 exec ./store "a && b"'],
   ['export A=1; ./store > log 2>&1 ', 'export A=1; exec ./store > log 2>&1'],
-])('the program of %j replaces the shell', (script, expected) => {
+])('insertExec adds exec before the program in %j', (script, expected) => {
   expect(insertExec(script)).toBe(expected);
 });
 
@@ -23,11 +23,11 @@ test.each([
   'node <<END\nserve()\nEND',
   'A=1',
   './store "unclosed',
-])('%j is left to the shell', (script) => {
+])('insertExec leaves %j unchanged', (script) => {
   expect(insertExec(script)).toBe(script);
 });
 
-test('the program has the pid, the directory and the variables that the script gave it', () => {
+test("a program started with exec keeps the script's pid, directory and variables", () => {
   const script = insertExec(`echo $$; cd / && LOG='a b' sh -c 'echo $$; echo "$LOG"; pwd'`);
   const [shell, ...printed] = execFileSync('sh', ['-c', script]).toString().trim().split('\n');
   expect(printed).toEqual([shell, 'a b', '/']);

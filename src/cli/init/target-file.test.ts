@@ -15,7 +15,7 @@ import { targetFile } from './target-file.ts';
 const SECOND = 1_000_000_000;
 const KEY = 'a/b "c" ü';
 
-/** Writes through the target that is made of these flags, and reads back. */
+/** Generates a target from the request templates, and reads a key before and after a write. */
 async function throughTarget(url: string, read: string, write: string): Promise<unknown> {
   const folder = mkdtempSync(path.join(tmpdir(), 'gong-init-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
@@ -38,12 +38,12 @@ const READ_BACK = [
   { type: 'ok', value: 7 },
 ];
 
-test('a store whose values are bodies is read and written by the file that gong init makes', async () => {
+test('the generated target reads and writes a store that takes values as request bodies', async () => {
   await using store = await startSmallStore();
   expect(await throughTarget(store.url, 'GET /kv/{key}', 'PUT /kv/{key}')).toEqual(READ_BACK);
 });
 
-test('a store that wraps keys and values into JSON is, too', async () => {
+test('the generated target reads and writes a store that wraps keys and values in JSON', async () => {
   const values = new Map<string, unknown>();
   const server = createServer((request, response) => {
     const { pathname, searchParams } = new URL(request.url ?? '', 'http://store');
@@ -69,14 +69,14 @@ test('a store that wraps keys and values into JSON is, too', async () => {
   expect(await throughTarget(url, 'GET /get?id={key} .data.value', write)).toEqual(READ_BACK);
 });
 
-describe('what is no request', () => {
+describe('invalid request templates', () => {
   test.each([
-    ['--read', '/kv/{key}', 'no method'],
+    ['--read', '/kv/{key}', 'a method'],
     ['--read', 'GET /kv', '{key}'],
     ['--read', 'GET /kv/{key} value', 'such as .value'],
     ['--write', 'PUT /kv {value}', '{key}'],
     ['--write', 'PUT /kv/{key} text', '{value}'],
-  ] as const)('%s "%s" is refused', (flag, text, why) => {
+  ] as const)('%s "%s" is rejected', (flag, text, why) => {
     expect(() => requestForm(flag, text)).toThrow(
       expect.objectContaining({ code: 'GONG-E386', why: expect.stringContaining(why) }),
     );

@@ -1,17 +1,17 @@
 import { type RequestForm, templateOf } from './request-form.ts';
 import { insertExec } from './start-command.ts';
 
-/** What is known of somebody's store. */
+/** The user's description of a store. */
 export interface KnownStore {
   readonly read: RequestForm;
   readonly write: RequestForm;
-  /** The command that starts it; `{port}` and `{data}` are filled in. */
+  /** The command that starts the store; Gong fills in `{port}` and `{data}`. */
   readonly start: string | undefined;
 }
 
 const inAddress = (expression: string): string => `encodeURIComponent(${expression})`;
 
-/** The text of a target file: readable, since its owner goes on with it. */
+/** Generates a target file. The code is meant to be read and edited by the user. */
 export function targetFile({ read, write, start }: KnownStore): string {
   const isInPath = write.path.includes('{value}');
   const body = write.rest ?? (isInPath ? undefined : '{value}');
@@ -28,12 +28,12 @@ export function targetFile({ read, write, start }: KnownStore): string {
       : `JSON.parse(answer.body)${read.rest.replaceAll('.', '?.')} ?? null`;
   return `import { type Answer, HttpClient, type TargetDefinition } from 'gong/target';
 
-/** How Gong talks to this store. Values are written as JSON, and read as such. */
+/** Defines how Gong talks to this store. Values are encoded as JSON. */
 export const target: TargetDefinition = {
   functions: ['read', 'write'],
   promises: () => ({ consistency: 'linearizable' }),
 
-  // Does it serve? An answer is enough; whatever is thrown means that it does not.
+  // The health check. Any response means that the store is up; an exception means that it is not.
   async probe(url, timeoutNs) {
     await using http = new HttpClient(url);
     const key = 'gong-probe';
@@ -42,7 +42,7 @@ export const target: TargetDefinition = {
     return {};
   },
 
-  // One client, one connection, one operation at a time. It never repeats a request.
+  // Each client has one connection and sends one operation at a time. It must never retry.
   connect(url) {
     const http = new HttpClient(url);
     return {
@@ -65,7 +65,7 @@ ${writeRequest.map((line) => `          ${line},`).join('\n')}
   },
 ${start === undefined ? '' : launchOf(start)}};
 
-/** An answer that does not say whether it happened is no proof that it did not. */
+/** An error response does not prove that the operation failed, so its outcome is unknown. */
 function unclear(status: number): Answer {
   return { type: 'info', error: \`status \${status}\` };
 }
@@ -90,7 +90,7 @@ function launchOf(start: string): string {
     .replaceAll('{data}', '${dataDir}');
   const given = names.length === 0 ? '()' : `({ ${names.join(', ')} })`;
   return `
-  // Gong starts it, and may break it.
+  // Gong starts the store with this command, so it can also kill and pause it.
   launch: ${given} => ({ command: 'sh', args: ['-c', \`${command}\`] }),
 `;
 }

@@ -1,4 +1,4 @@
-/** What CI needs, by the service. */
+/** The workflow file for each CI service. */
 export const WORKFLOWS = {
   github: {
     path: '.github/workflows/gong.yml',
@@ -41,7 +41,7 @@ jobs:
       - uses: actions/setup-node@v6
         with: { node-version: 24, cache: npm }
       - run: npm ci
-      # What earlier nights did: this one goes on from there.
+      # The log of earlier nightly runs determines which tests run first.
       - uses: actions/cache/restore@v5
         with:
           path: results/nights/log.jsonl
@@ -55,7 +55,7 @@ jobs:
           path: |
             results
             !results/latest
-  # One summary, and one log from which all machines plan the next night.
+  # Merges the shards into one summary and one log, which all shards use the next night.
   summary:
     needs: night
     if: always() && needs.night.result != 'skipped'
@@ -69,7 +69,7 @@ jobs:
       - uses: actions/download-artifact@v7
         with: { pattern: gong-*, path: parts }
       - run: npx gong merge parts
-      # Above all after a night that failed.
+      # The log matters most after a failure, so it is always saved.
       - uses: actions/cache/save@v5
         if: always()
         with:
@@ -122,11 +122,11 @@ gong-quick:
 gong-night:
   extends: .gong
   parallel: 4
-  # More than the hour that GitLab gives a job.
+  # GitLab's default timeout of one hour is too short.
   timeout: 90 minutes
   rules:
     - if: $CI_PIPELINE_SOURCE == "schedule"
-  # What earlier nights did: this one goes on from there.
+  # The log of earlier nightly runs determines which tests run first.
   cache:
     key: gong-$CI_NODE_INDEX
     paths: [results/nights/log.jsonl]

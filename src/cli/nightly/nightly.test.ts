@@ -10,7 +10,7 @@ import type { NightResult } from '../../experiments/nightly/result.ts';
 import { nightlyVerb } from './nightly.ts';
 import { readSuite } from '../../experiments/nightly/suite.ts';
 
-test('a machine for which no combination is left passes, since the others do them all', async () => {
+test('a shard without combinations passes, because other shards run them all', async () => {
   const folder = mkdtempSync(path.join(tmpdir(), 'gong-nightly-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const config = path.join(folder, 'gong.config.json');
@@ -18,10 +18,10 @@ test('a machine for which no combination is left passes, since the others do the
   writeFileSync(config, JSON.stringify({ suites: { nightly } }));
   const flags = { config, shard: '2/2', resultsDir: path.join(folder, 'results') };
   expect(await nightlyVerb(undefined, flags)).toBe(EXIT.pass);
-  expect(findNight(flags.resultsDir), 'gong merge asks for every part').toBeDefined();
+  expect(findNight(flags.resultsDir), 'gong merge requires every shard').toBeDefined();
 });
 
-test('in the nights of this repository each of four machines has every fault', async () => {
+test("each of the four shards of this repository's nightly suite covers every fault", async () => {
   const config = path.resolve(import.meta.dirname, '../../../.github/nights.json');
   const { cells, leftOut } = await readSuite(undefined, { config });
   expect(leftOut).toEqual([]);
@@ -31,7 +31,10 @@ test('in the nights of this repository each of four machines has every fault', a
   }
 });
 
-/** The problems of a night whose only target cannot start. The target prints an error code of Gong's. */
+/**
+ * Returns the problems of a nightly run whose only target cannot start and prints a Gong error
+ * code.
+ */
 function problemsOfNight(prepare: (folder: string) => void = () => {}): readonly string[] {
   const cwd = mkdtempSync(path.join(tmpdir(), 'gong-nightly-'));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
@@ -54,14 +57,14 @@ function problemsOfNight(prepare: (folder: string) => void = () => {}): readonly
   return (JSON.parse(stdout) as NightResult).problems;
 }
 
-test('a target is given up with the error of its run, whatever the target prints', () => {
-  expect(problemsOfNight()).toEqual([expect.stringMatching(/was given up: GONG-E03\d {2}\S/)]);
+test("an abandoned target is reported with the error of its run, not with the target's own output", () => {
+  expect(problemsOfNight()).toEqual([expect.stringMatching(/abandoned: GONG-E03\d {2}\S/)]);
 });
 
-test('a night ends when a run cannot create its directory', () => {
+test('a nightly run stops when a run cannot create its directory', () => {
   const problems = problemsOfNight((folder) => {
     mkdirSync(path.join(folder, 'results'));
     writeFileSync(path.join(folder, 'results/nightly'), 'a file in place of the directory');
   });
-  expect(problems).toEqual([expect.stringMatching(/^the night ended early: .*results/)]);
+  expect(problems).toEqual([expect.stringMatching(/^the nightly run stopped early: .*results/)]);
 });

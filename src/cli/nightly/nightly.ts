@@ -12,7 +12,6 @@ import { printProgress, tellNight } from '../../experiments/nightly/save.ts';
 import { readSuite } from '../../experiments/nightly/suite.ts';
 import { readVersions } from '../../experiments/nightly/versions.ts';
 
-/** The options of `gong nightly` as the parser gives them. */
 export interface NightlyFlags {
   readonly config?: string;
   readonly budget?: string;
@@ -27,9 +26,9 @@ export interface NightlyFlags {
 }
 
 /**
- * `gong nightly`: runs of a suite until the time is up, where doubt is greatest.
+ * `gong nightly`: runs a suite until its time budget is spent. Seeds that failed before run first.
  *
- * @returns the exit code of its worst run; 5 when the night could not have seen anything
+ * @returns the most severe exit code of its runs, or 5 if the runs could not have detected a bug
  * @throws UserError (`usage`, `infrastructure`)
  */
 export async function nightlyVerb(
@@ -42,14 +41,14 @@ export async function nightlyVerb(
   const cells = ofShard(read.cells, shard);
   if (flags.dryRun === true) {
     process.stdout.write(cells.map(({ id }) => `${id}\n`).join(''));
-    for (const problem of read.leftOut) process.stderr.write(`left out: ${problem}\n`);
+    for (const problem of read.leftOut) process.stderr.write(`skipped: ${problem}\n`);
     return EXIT.pass;
   }
   const { resultsDir, seed } = flags;
   const revision = (await gongRevision()) ?? 'unknown';
   process.env[ARGV_FROM] = `${read.file ?? 'gong nightly'}, suite ${read.name}`;
   const versions = await readVersions(read.cells, revision);
-  using signals = onSignals('the run under way heals, stops and saves; then the night ends');
+  using signals = onSignals('healing faults and saving the current run, then stopping the suite');
   const sendDigest = takeWebhook(printProgress);
   const { folder, result } = await conductNight({
     suite: read,
@@ -72,8 +71,8 @@ function shardFlag(text = '1/1'): { readonly index: number; readonly count: numb
   if (index >= 1 && index <= count && count <= 1000) return { index, count };
   throw usageError({
     code: 'GONG-E062',
-    what: `--shard ${text} is no part of a whole`,
-    why: '--shard takes which part this is, from 1, and how many there are',
+    what: `invalid --shard ${text}`,
+    why: '--shard expects i/n, where i is between 1 and the number of shards n',
     fix: 'for example --shard 2/4',
   });
 }

@@ -3,7 +3,7 @@ import { cellsOf, ofShard, wordsOf } from './cells.ts';
 
 const defaults = async () => ({ workloads: ['register'], nemeses: ['none', 'kill'] });
 
-test('a suite is every combination of what it names, and what suits the target where it names nothing', async () => {
+test("a suite expands to all combinations, with the target's defaults for omitted lists", async () => {
   const cells = await cellsOf(
     {
       targets: ['raft', { target: './s.ts', name: 'mine', options: { nodes: 1 } }],
@@ -27,14 +27,14 @@ test('a suite is every combination of what it names, and what suits the target w
   );
 });
 
-test('shards have every combination once', async () => {
+test('each combination belongs to exactly one shard', async () => {
   const cells = await cellsOf({ settings: [{}, { a: 1 }, { a: 2 }] }, defaults);
   const parts = [1, 2, 3, 4].map((index) => ofShard(cells, { index, count: 4 }));
   expect(parts.flat().toSorted((a, b) => cells.indexOf(a) - cells.indexOf(b))).toEqual(cells);
   expect(parts.map(({ length }) => length)).toEqual([2, 2, 1, 1]);
 });
 
-test('names of options become flags', () => {
+test('camel-case option names are converted to flags', () => {
   expect(wordsOf({ readMode: 'stale', threshold: ['a', 'b'] })).toEqual([
     '--read-mode',
     'stale',

@@ -1,15 +1,21 @@
 import type { RunOptions, SuiteConfig, SuiteTarget } from './config/config.ts';
 import type { SimulatedAmount } from './simulated.ts';
 
-/** One combination that a suite runs again and again, with other seeds. */
+/**
+ * One combination of target, workload, faults and settings, which a suite runs repeatedly with
+ * different seeds.
+ */
 export interface Cell {
-  /** `store register kill a=b`: the same in every night, so that its earlier runs are known. */
+  /**
+   * An id such as `store register kill a=b`. It is stable across nightly runs, so that earlier
+   * results can be found.
+   */
   readonly id: string;
-  /** What reports call the target. */
+  /** The target's name in reports. */
   readonly target: string;
-  /** Options of `gong run`, or of `gong sim`, by their names in camel case. */
+  /** The options of `gong run` or `gong sim`, with camel-case names. */
   readonly options: CellOptions;
-  /** Of what `gong sim` runs; undefined: real processes do. */
+  /** The amount of simulation for `gong sim`; undefined for runs with real processes. */
   readonly simulated?: SimulatedAmount;
   /** The planted bugs that can have an effect on this combination. */
   readonly plantedBugs?: readonly string[];
@@ -17,16 +23,16 @@ export interface Cell {
 
 export type CellOptions = Readonly<Record<string, string | readonly string[]>>;
 
-/** Lists that nobody wrote down, because they depend on the target. */
+/** The workloads and faults to use for a target if the suite lists none. */
 export interface TargetDefaults {
   readonly workloads: readonly string[];
   readonly nemeses: readonly string[];
 }
 
 /**
- * Every combination of a suite: targets, then workloads, faults and settings.
+ * Expands a suite into combinations, ordered by target, workload, faults and settings.
  *
- * @param defaultsOf - asked where the suite does not name workloads or faults
+ * @param defaultsOf - called if the suite lists no workloads or no faults
  */
 export async function cellsOf(
   suite: SuiteConfig,
@@ -68,7 +74,7 @@ function textsOf(options: RunOptions = {}): CellOptions {
   );
 }
 
-/** As words of a command line: `readMode` is `--read-mode`. */
+/** Converts options to command-line arguments: `readMode` becomes `--read-mode`. */
 export function wordsOf(options: CellOptions): readonly string[] {
   return Object.entries(options).flatMap(([name, value]) => {
     const flag = `--${name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
@@ -77,8 +83,8 @@ export function wordsOf(options: CellOptions): readonly string[] {
 }
 
 /**
- * Those of one of several machines: together they have every cell once. Cells with the same faults are dealt out first, so
- * that no machine gets one fault for all workloads.
+ * Returns the combinations of one shard; each belongs to exactly one shard. They are grouped by
+ * fault and dealt round-robin, so that no shard gets a single fault for all workloads.
  */
 export function ofShard(
   cells: readonly Cell[],

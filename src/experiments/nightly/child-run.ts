@@ -8,20 +8,20 @@ import { SEND_ERRORS } from '../../report/text/print-failure.ts';
 import { DEFECT_ALONE } from '../run/defect-words.ts';
 
 export interface ChildRun<Result = RunJson> {
-  /** Null: it was killed. */
+  /** Null if the child was killed by a signal. */
   readonly exit: number | null;
-  /** What it printed for `--json`; undefined when it did not get that far. */
+  /** The child's `--json` output; undefined if it printed none. */
   readonly result: Result | undefined;
-  /** The errors that it printed, in order. */
+  /** The errors that the child reported, in order. */
   readonly errors: readonly RunError[];
   readonly seconds: number;
 }
 
 /**
- * `gong run`, or another verb, in a process of its own: a night goes on, whatever happens to one run.
+ * Runs a Gong command in a child process, so that a crash of one run cannot stop the suite.
  *
- * @param words - of its command line after `gong`, but for `--json`
- * @param signal - interrupts it as Ctrl-C does: it heals, stops and saves
+ * @param words - the arguments after `gong`, without `--json`
+ * @param signal - interrupts the child like Ctrl-C: it heals faults, stops and saves its results
  */
 export async function runChild<Result = RunJson>(
   words: readonly string[],
@@ -32,13 +32,13 @@ export async function runChild<Result = RunJson>(
   const child = spawn(process.execPath, [door, ...words, '--json'], {
     // The IPC channel carries the child's errors. It closes when this process is killed, and the child then ends.
     stdio: ['ignore', 'pipe', 'ignore', 'ipc'],
-    // What one run says to CI would be said once for every run.
+    // Otherwise every child would write its own CI annotations and job summary.
     env: {
       ...process.env,
       GITHUB_ACTIONS: '',
       GITHUB_STEP_SUMMARY: '',
       [SEND_ERRORS]: '1',
-      // A self-test run has the options of the suite, and no others.
+      // A self-test run uses only the suite's options, not the defaults of its planted bug.
       [DEFECT_ALONE]: '1',
     },
   });
@@ -60,7 +60,7 @@ export async function runChild<Result = RunJson>(
   };
 }
 
-/** The code and the headline of a child's first error; undefined when it reported none. */
+/** Returns the code and the first line of a child's first error, if it reported one. */
 export function describeFirstError({
   errors: [first],
 }: Pick<ChildRun, 'errors'>): string | undefined {
@@ -75,7 +75,7 @@ function isRunError(message: unknown): message is RunError {
   return typeof code === 'string' && typeof what === 'string';
 }
 
-/** The document is the last line: a target file may print to standard output before it. */
+/** Parses the last JSON line, because a target file may print to standard output before it. */
 function parsed(stdout: string): unknown {
   try {
     return JSON.parse(

@@ -1,24 +1,24 @@
 import type { Cell } from './cells.ts';
 import type { PastRun } from './night-log.ts';
 
-/** A run to be done. */
+/** The next run to perform. */
 export interface Choice {
   readonly cell: Cell;
   readonly seed: string;
-  /** Why this one, for people. */
+  /** The reason for this choice, for the progress output. */
   readonly why: string;
 }
 
-/** What an exit code says of the store itself: a violation, or a node that crashed. */
+/** The exit codes that indicate a bug in the store: a violation or a node crash. */
 const IS_FINDING: ReadonlySet<number | null> = new Set([1, 6]);
 
 /**
- * The run about which there is most doubt: first what failed the last time it was tried, then targets that changed since,
- * then whatever was not run for longest, each with a new seed.
+ * Chooses the next run. Seeds that failed last time come first, then new or changed targets, then
+ * the least recently run combination with a new seed.
  *
- * @param cells - at least one
- * @param past - of all nights, this one included, in order
- * @param fresh - the seed of a run that repeats none
+ * @param cells - not empty
+ * @param past - the runs of all nightly runs including this one, in order
+ * @param fresh - the seed for a run that is not a retry
  */
 export function chooseRun(
   cells: readonly Cell[],
@@ -36,10 +36,10 @@ export function chooseRun(
   );
   for (const run of failing(searches)) {
     const cell = known.get(run.cell);
-    // One night is to find out once whether it is still there.
+    // Each finding is retried only once per nightly run.
     const isSeen = run.finding !== undefined && tonight.has(run.finding);
     if (cell === undefined || run.night === now.night || isSeen) continue;
-    return { cell, seed: run.seed, why: 'it failed before' };
+    return { cell, seed: run.seed, why: 'failed before' };
   }
   const last = new Map(searches.map((run) => [run.cell, run]));
   const [next] = cells
@@ -47,14 +47,14 @@ export function chooseRun(
       const run = last.get(cell.id);
       const isNew = run === undefined;
       const isChanged = !isNew && run.version !== now.versionOf(cell);
-      const why = isNew ? 'it never ran' : isChanged ? 'it changed' : 'not run for longest';
+      const why = isNew ? 'never run' : isChanged ? 'target changed' : 'least recently run';
       return { cell, why, place, rank: isNew || isChanged ? 0 : 1, at: run?.at ?? '' };
     })
     .toSorted((a, b) => a.rank - b.rank || compare(a.at, b.at) || a.place - b.place);
   return next && { cell: next.cell, seed: now.fresh, why: next.why };
 }
 
-/** Runs that found something, and were not repeated since with another outcome; the newest first. */
+/** Returns the runs whose latest attempt with the same seed failed, newest first. */
 function failing(searches: readonly PastRun[]): readonly PastRun[] {
   const last = new Map(searches.map((run) => [`${run.cell} ${run.seed}`, run]));
   return [...last.values()]

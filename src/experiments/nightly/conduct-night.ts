@@ -14,17 +14,17 @@ import type { RunJob } from './run-job.ts';
 import { makeNightDirectory, type SavedNight, saveNight } from './save.ts';
 import type { ReadSuite } from './suite.ts';
 
-/** The same command resumes an unfinished night within this time. */
+/** The same command resumes an unfinished nightly run within this time. */
 const RESUMED_MS = 24 * 3600 * 1000;
 
 export interface NightOptions {
-  /** With the combinations of all shards. */
+  /** The suite, with the combinations of all shards. */
   readonly suite: ReadSuite;
   readonly shard: Shard;
   readonly resultsDir: string;
-  /** Of `--seed`. */
+  /** The value of `--seed`. */
   readonly seed: string | undefined;
-  /** Of `--keep`; Infinity removes nothing. */
+  /** The retention time from `--keep`; Infinity deletes nothing. */
   readonly keptMs: number;
   readonly versionOf: (cell: Cell) => string;
   readonly buildOf?: NightParts['buildOf'];
@@ -34,7 +34,7 @@ export interface NightOptions {
 }
 
 /**
- * Starts or resumes a night, runs it until its budget is spent, and saves its reports.
+ * Starts or resumes a nightly run, continues until its budget is spent, and saves its reports.
  *
  * @throws UserError (`usage`, GONG-E364; `infrastructure`, GONG-E041) before the first run
  */
@@ -66,9 +66,9 @@ export async function conductNight(options: NightOptions): Promise<SavedNight> {
     signal: signals.signal,
     say,
   });
-  if (resumed !== undefined) say(`resuming ${mark.night}: ${night.runs.length} runs are done\n`);
+  if (resumed !== undefined) say(`resuming ${mark.night} after ${plural(night.runs.length, 'run')}\n`);
   if (night.superseded.size > 0) {
-    say(`a target or its settings have changed: its earlier passes do not count\n`);
+    say('a target or its settings changed, so its earlier passed runs no longer count\n');
   }
   await night.run();
   const repeats = await night.listRepeats();
@@ -81,18 +81,21 @@ export async function conductNight(options: NightOptions): Promise<SavedNight> {
     combinations: suite.cells.map(({ id }) => id),
     leftOut: suite.leftOut,
     problems: [
-      ...(ended === undefined ? [] : [infrastructureReason(`the night ended early: ${ended}`)]),
+      ...(ended === undefined ? [] : [infrastructureReason(`the nightly run stopped early: ${ended}`)]),
       ...interruption(signalExit),
     ],
     repeats,
     superseded: night.superseded,
   });
-  // Without its end mark, an interrupted night can be resumed.
+  // An interrupted nightly run gets no end mark, so that it can be resumed.
   const end = signalExit === undefined ? mark : undefined;
   return { folder, result: await finish(result, { ...options, folder, log, end }) };
 }
 
-/** @returns the result, with one more reason if a step fails */
+/**
+ * Deletes old results and saves the reports. A failed step is added to the returned result as a
+ * reason.
+ */
 async function finish(
   result: NightResult,
   options: NightOptions & {
@@ -113,7 +116,7 @@ async function finish(
     return result;
   } catch (error) {
     say(failureMessage(error));
-    const cause = error instanceof Error ? error.message : String(error);
+    const cause = errorMessage(error);
     const text = `the results could not be saved: ${cause}`;
     const reason: Reason = { exit: exitCodeOf(error), subject: null, text };
     const failed = withReasons(result, [reason]);
@@ -131,7 +134,7 @@ function begin(log: NightLog, { suite, shard }: NightKey): NightMark {
     `${new Date(ms).toISOString().replaceAll(/[-:]|\.\d+/g, '')}-${suffix}`;
   const taken = new Set(log.marks.map(({ night, shardNight }) => shardNight ?? night));
   const now = new Date();
-  // Two nights that start within one second must not share a directory.
+  // Two nightly runs that start within one second must not share a directory.
   let ms = now.getTime();
   while (taken.has(nameAt(ms))) ms += 1000;
   const mark: NightMark = { type: 'begin', night: nameAt(ms), suite, shard, at: now.toISOString() };
@@ -139,7 +142,7 @@ function begin(log: NightLog, { suite, shard }: NightKey): NightMark {
   return mark;
 }
 
-/** The night that was killed or interrupted, if it began recently. */
+/** Returns the begin mark of a recent nightly run that was killed or interrupted. */
 function findUnfinished({ marks }: NightLog, which: NightKey): NightMark | undefined {
   const last = marks.findLast(({ suite, shard }) => suite === which.suite && shard === which.shard);
   const isRecent = Date.now() - Date.parse(last?.at ?? '') < RESUMED_MS;
