@@ -40,7 +40,7 @@ test.each([
   expect(cell?.plantedBugs).toEqual(bugs);
 });
 
-test('every planted bug exists', async () => {
+test('every bug that self-tests can plant is a registered defect', async () => {
   const workloads = ['register', 'sessions', 'queue', 'lock', 'txn'];
   const nemeses = ['partition', 'kill:all', 'reset'];
   const cells = await readCells({ workloads, nemeses, simulated: '10m' });
@@ -53,7 +53,7 @@ test('a self-test run has the workload, faults and options of its combination', 
   const options = { nodes: '5', rate: '70/s', nemesis: 'partition', workload: 'kv' };
   const plantedBugs = ['stale-leader-read', 'client-loses-writes'];
   const cells = [{ id: 'c', target: 'raft', options: { ...options, expect: 'k' }, plantedBugs }];
-  // The first bug of a night does not depend on the timing of a fault.
+  // The first planted bug must not depend on the timing of a fault.
   expect(chooseControl(cells, [], NOW)).toMatchObject({ plantedIn: 'client' });
   const { words = [] } = chooseControl(cells, [control('client-loses-writes', 1)], NOW) ?? {};
   expect(words.join(' ')).toBe(
@@ -67,7 +67,7 @@ test('a self-test run has the workload, faults and options of its combination', 
   }
 });
 
-test('bugs of nodes and of clients are each compared with their own earlier results', () => {
+test('detection rates of node bugs and client bugs are compared with earlier results separately', () => {
   const repeat = (count: number, run: PastRun) => Array.from({ length: count }, () => run);
   const earlier = repeat(200, control('client-loses-writes', 1, 'before'));
   const found = control('client-loses-writes', 1);
@@ -77,7 +77,7 @@ test('bugs of nodes and of clients are each compared with their own earlier resu
   expect(blindWith('client-reads-old-values')).toContain('only 1 of 6');
 });
 
-test('a planted bug that the known failures excuse is neither seen nor missed', () => {
+test('a planted bug that --expect excuses counts as neither detected nor missed', () => {
   const masked = { ...control('client-reads-old-values', 0), isMasked: true };
   expect(measurePower([masked], [])).toMatchObject({
     controls: { planted: 0, found: 0 },
@@ -86,7 +86,7 @@ test('a planted bug that the known failures excuse is neither seen nor missed', 
   });
 });
 
-test('two different combinations with one name are refused, and exact duplicates count once', async () => {
+test('two different combinations with the same name are rejected, and exact duplicates count once', async () => {
   const suite = { workloads: ['register'], nemeses: ['none'] };
   const second = { target: 'raft', options: { readMode: 'lease' } };
   await expect(readCells({ ...suite, targets: ['raft', second] })).rejects.toMatchObject({

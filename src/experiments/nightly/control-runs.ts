@@ -5,7 +5,7 @@ import { controlRange } from './simulated.ts';
 import { CLIENT_BUGS, INVENTS_VALUES, READS, WRITES } from '../../targets/client-bugs.ts';
 import type { RunConfig } from '../run/options.ts';
 
-/** A self-test run: one combination of the suite with a planted bug, which the run should find. */
+/** A self-test run: one combination of the suite with a planted bug that the run must detect. */
 export interface Control {
   readonly cell: Cell;
   readonly plantedBug: string;
@@ -17,9 +17,9 @@ export interface Control {
 interface Traits {
   readonly workload: Workload;
   readonly nodes: number;
-  /** The words of `--nemesis`. */
+  /** The entries of `--nemesis`. */
   readonly faults: readonly string[];
-  /** Reads are meant to be current, and the leader may serve them. */
+  /** True if reads must be linearizable and the leader may serve them. */
   readonly confirmsReads: boolean;
 }
 
@@ -28,7 +28,10 @@ const killsAll = ({ faults }: Traits): boolean => faults.includes('kill:all');
 const isolatesLeader = ({ faults, nodes }: Traits): boolean =>
   nodes >= 3 && faults.some((word) => /^partition(:leader(-minority)?)?$/.test(word));
 
-/** Bugs of the reference node that show without a fault, and the combinations that they affect. */
+/**
+ * Maps each bug of the reference node that needs no fault to a test for the combinations that it
+ * affects.
+ */
 const FAULT_FREE_BUGS: Readonly<Record<string, (traits: Traits) => boolean>> = {
   'lock-granted-while-held': hasLocks,
   'lock-released-by-others': hasLocks,
@@ -37,7 +40,10 @@ const FAULT_FREE_BUGS: Readonly<Record<string, (traits: Traits) => boolean>> = {
     nodes > 1 && workload.functions.some((f) => f === 'incr' || f === 'enqueue'),
 };
 
-/** Bugs of the reference node that need a fault. A sound combination misses them in some runs. */
+/**
+ * Bugs of the reference node that need a fault. Even a suitable combination misses them in some
+ * runs.
+ */
 const FAULT_BUGS: Readonly<Record<string, (traits: Traits) => boolean>> = {
   'stale-leader-read': (traits) =>
     isolatesLeader(traits) && traits.confirmsReads && hasReads(traits.workload),
@@ -49,7 +55,7 @@ const FAULT_BUGS: Readonly<Record<string, (traits: Traits) => boolean>> = {
     workload.inSessions === true && faults.some((word) => /^reset(:|$)/.test(word)),
 };
 
-/** Bugs that real runs seldom meet, and that the simulator finds with one of its first seeds. */
+/** Bugs that real runs rarely trigger but that the simulator finds within a few seeds. */
 const SIMULATED_BUGS = [
   'acknowledge-before-fsync',
   'commit-unproved-entries',
@@ -60,14 +66,19 @@ const SIMULATED_BUGS = [
 ];
 const SIMULATED_READ_BUGS = ['read-by-earlier-round', 'read-before-own-commit'];
 
-/** A sound combination can miss these: they need a well-timed fault, or many seeds. */
+/**
+ * A suitable combination can miss these bugs, because they need a well-timed fault or many seeds.
+ */
 const ELUSIVE_BUGS: ReadonlySet<string> = new Set([
   ...Object.keys(FAULT_BUGS),
   'leader-counts-unsynced',
   'truncate-on-old-append',
 ]);
 
-/** The planted bugs that can have an effect with the workload, faults and options of a combination. */
+/**
+ * Lists the planted bugs that can have an effect with the workload, faults and options of a
+ * combination.
+ */
 export function listPlantedBugs(options: CellOptions, config: RunConfig): readonly string[] {
   const { workload, nodes, readMode, readFrom, target, endpoints, isInContainers } = config;
   const ofClients = listClientBugs(config);
@@ -84,7 +95,7 @@ export function listPlantedBugs(options: CellOptions, config: RunConfig): readon
   return [...ofClients, ...ofNodes.flatMap(([name, applies]) => (applies(traits) ? [name] : []))];
 }
 
-/** The same for a simulated combination. */
+/** Lists the planted bugs that can have an effect on a simulated combination. */
 export function listSimulatedBugs(workload: Workload | undefined): readonly string[] {
   const isReading = workload !== undefined && hasReads(workload);
   return [...SIMULATED_BUGS, ...(isReading ? SIMULATED_READ_BUGS : [])];
@@ -92,7 +103,7 @@ export function listSimulatedBugs(workload: Workload | undefined): readonly stri
 
 function listClientBugs({ workload, model }: RunConfig): readonly string[] {
   if (workload.functions.includes('txn')) return [INVENTS_VALUES.name];
-  // The lagging model of a workload accepts old values.
+  // A workload's model for lagging reads accepts stale values, so it cannot detect stale reads.
   const rejectsOldReads = hasReads(workload) && model === workload.model;
   return [
     ...(workload.functions.some((f) => WRITES.has(f)) ? ['client-loses-writes'] : []),
@@ -105,11 +116,11 @@ function hasReads({ functions }: Workload): boolean {
 }
 
 /**
- * Chooses the pair of combination and planted bug that has waited longest.
+ * Chooses the least recently tested pair of combination and planted bug.
  *
- * @param past - of all nights, in order
- * @param now.seed - draws the seeds of a simulated run
- * @returns undefined if no bug applies to any of the combinations
+ * @param past - the runs of all nightly runs, in order
+ * @param now.seed - determines the seeds of a simulated run
+ * @returns undefined if no bug applies to any combination
  */
 export function chooseControl(
   cells: readonly Cell[],
@@ -119,7 +130,8 @@ export function chooseControl(
   const controls = past.filter(({ purpose }) => purpose === 'control');
   const lastOfPair = new Map(controls.map((run, i) => [`${run.cell} ${run.plantedBug}`, i]));
   const lastOfBug = new Map(controls.map(({ plantedBug }, i) => [plantedBug, i]));
-  // A night that finds no planted bug fails, so it starts with one that does not depend on luck.
+  // A nightly run that detects no planted bug fails, so it starts with a bug that does not depend
+  // on luck.
   const found = controls.filter((run) => run.night === night && run.exit === 1);
   const hasFoundOne = ({ simulated }: Cell): boolean =>
     found.some(({ seeds }) => (seeds === undefined) === (simulated === undefined));

@@ -1,36 +1,40 @@
-/** How many planted bugs were run, and how many of them were found. */
+/** The number of planted bugs that were run and the number that were detected. */
 export interface Caught {
   readonly planted: number;
   readonly found: number;
 }
 
-/** A night that finds so much less than earlier ones, by chance alone, is as seldom as this. */
+/** The significance level for a drop in the detection rate. */
 const LEVEL = 0.01;
 
 /**
- * Whether a night could have seen anything: it found none of its planted bugs, or significantly fewer than earlier nights.
+ * Explains why a nightly run proved nothing: it detected none of its planted bugs, or significantly
+ * fewer than earlier runs.
  *
- * @returns why it proved nothing; undefined when it did, or when no bug was planted
+ * @returns undefined if the self-tests passed or no bug was planted
  */
 export function whyBlind(tonight: Caught, earlier: Caught): string | undefined {
   if (tonight.planted === 0) return undefined;
   if (tonight.found === 0) {
-    return `none of ${tonight.planted} planted bugs was found: whatever else was there would not have been seen either`;
+    return `none of ${tonight.planted} planted bugs was detected, so real bugs would probably have been missed too`;
   }
   if (!isSignificantlyFewer(tonight, earlier)) return undefined;
   return (
-    `only ${tonight.found} of ${tonight.planted} planted bugs were found, and ${earlier.found} of ${earlier.planted} in ` +
-    'earlier nights: something has made the tests weaker'
+    `only ${tonight.found} of ${tonight.planted} planted bugs were detected, compared with ` + `${earlier.found} of ${earlier.planted} in earlier nightly runs; the tests have become ` + 'less sensitive'
   );
 }
 
-/** Whether a night found a significantly smaller share of its planted bugs than earlier nights. */
+/**
+ * Returns true if the share of detected planted bugs is significantly lower than in earlier nightly
+ * runs.
+ */
 export function isSignificantlyFewer(tonight: Caught, earlier: Caught): boolean {
   return chanceOfFewer(tonight, earlier) < LEVEL;
 }
 
 /**
- * How probable it is to find so few, or fewer, when nights are alike: Fisher's exact test, one-sided.
+ * Returns the p-value of a one-sided Fisher's exact test: the probability of detecting this few
+ * bugs or fewer if the detection rate is unchanged.
  *
  * @see Fisher 1935, The logic of inductive inference
  */
@@ -49,17 +53,22 @@ export function chanceOfFewer(tonight: Caught, earlier: Caught): number {
   return Math.min(1, chance);
 }
 
-/** Natural logarithm of how many ways there are to choose k of n. */
+/** Returns the natural logarithm of the binomial coefficient. */
 function logChoose(n: number, k: number): number {
   let sum = 0;
   for (let i = 1; i <= k; i++) sum += Math.log((n - k + i) / i);
   return sum;
 }
 
-/** So many controls for each run of the search: each takes a few seconds, since it ends when the bug is seen. */
+/**
+ * The number of search runs per self-test run. A self-test takes only seconds, because it stops at
+ * the first violation.
+ */
 const RUNS_PER_CONTROL = 3;
 
-/** Whether the next run is to be a control: early, and then once in a while. */
+/**
+ * Returns true if a self-test is due: after the first search run, and then at regular intervals.
+ */
 export function isControlDue(searches: number, controls: number): boolean {
   return controls * RUNS_PER_CONTROL < searches;
 }

@@ -41,7 +41,7 @@ afterEach(() => {
   vi.unstubAllEnvs();
 });
 
-/** @returns its address, with a secret in it */
+/** Starts a webhook server and returns its URL, which contains a secret. */
 async function webhook(answer: RequestListener): Promise<string> {
   const server = createServer(answer).listen(0, '127.0.0.1');
   await once(server, 'listening');
@@ -51,7 +51,7 @@ async function webhook(answer: RequestListener): Promise<string> {
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}/secret`;
 }
 
-/** What is said while the digest is sent there. */
+/** Sends the digest to the URL and returns the printed warnings. */
 async function saidOf(address: string): Promise<string> {
   vi.stubEnv('GONG_DIGEST_WEBHOOK', address);
   let said = '';
@@ -61,7 +61,7 @@ async function saidOf(address: string): Promise<string> {
   return said;
 }
 
-test('the digest arrives once, as JSON with a text', async () => {
+test('the digest is posted once, as JSON with a text field', async () => {
   const bodies: unknown[] = [];
   const address = await webhook((request, response) => {
     void text(request).then((body) => {
@@ -73,7 +73,7 @@ test('the digest arrives once, as JSON with a text', async () => {
   expect(bodies).toEqual([['POST', 'application/json', { text: digestOf(NIGHT) }]]);
 });
 
-test('it has at most ten lines, and text of the store calls nobody', () => {
+test("the digest has at most ten lines and escapes chat mentions in the store's output", () => {
   vi.stubEnv('GITHUB_RUN_ID', undefined);
   vi.stubEnv('CI_JOB_URL', 'https://ci.example/jobs/7');
   const lines = digestOf(NIGHT).split('\n');
@@ -84,48 +84,48 @@ test('it has at most ten lines, and text of the store calls nobody', () => {
   expect(lines.at(-1)).toBe('https://ci.example/jobs/7');
 });
 
-test('runs do not inherit the address', () => {
+test('the webhook URL is removed from the environment that runs inherit', () => {
   vi.stubEnv('GONG_DIGEST_WEBHOOK', 'https://chat.example/secret');
   takeWebhook(() => {});
   expect(process.env['GONG_DIGEST_WEBHOOK']).toBeUndefined();
 });
 
-test('nothing is sent or said where no webhook is named', async () => {
+test('without a webhook, no digest is sent and no warning is printed', async () => {
   expect(await saidOf('')).toBe('');
 });
 
 test.each([
-  ['refuses it', 403, 'status 403'],
-  ['sends it elsewhere', 302, 'status 302'],
-])('a webhook that %s is told, without its address', async (_name, status, says) => {
+  ['rejects the digest', 403, 'status 403'],
+  ['redirects', 302, 'status 302'],
+])('a webhook that %s causes a warning that omits its URL', async (_name, status, says) => {
   const address = await webhook((_request, response) => {
     response.writeHead(status, { location: '/elsewhere' }).end();
   });
   expect(await saidOf(address)).toContain(says);
 });
 
-test('one that hangs up is, too', async () => {
+test('a webhook that closes the connection causes a warning', async () => {
   const address = await webhook((request) => request.socket.destroy());
   expect(await saidOf(address)).toContain('cannot be reached');
 });
 
-test('one that never answers is given up', async () => {
+test('a webhook that never responds times out', async () => {
   const address = await webhook(() => {});
   const soon = vi
     .spyOn(AbortSignal, 'timeout')
     .mockReturnValue(AbortSignal.abort(new DOMException('', 'TimeoutError')));
   onTestFinished(() => soon.mockRestore());
-  expect(await saidOf(address)).toContain('no answer within 10 s');
+  expect(await saidOf(address)).toContain('within 10 s');
 });
 
-test('what is no address is told before the night begins', () => {
+test('an invalid webhook URL is reported before the suite starts', () => {
   vi.stubEnv('GONG_DIGEST_WEBHOOK', 'chat.example/secret');
   const said: string[] = [];
   takeWebhook((line) => void said.push(line));
   expect(said).toEqual([expect.stringMatching(/GONG-E420.*https:\/\/\n$/)]);
 });
 
-test('a user name and password in the address are sent as basic authentication', async () => {
+test('credentials in the webhook URL are sent as basic authentication', async () => {
   const sent: unknown[] = [];
   const address = await webhook((request, response) => {
     sent.push(request.headers.authorization);

@@ -10,14 +10,17 @@ const PROXY_HINT = '; behind a proxy, check HTTPS_PROXY, HTTP_PROXY and NO_PROXY
 const FINDINGS_TOLD = 4;
 const LENGTH_MAX = 200;
 
-/** Sends the digest of a night to a chat. It never throws, since a night is worth more than its digest. */
+/**
+ * Posts the digest of a nightly run to a chat webhook. It never throws, so that a failed post
+ * cannot fail the run.
+ */
 export type SendDigest = (result: NightResult) => Promise<void>;
 
 /**
- * Takes the address of a chat's webhook out of the environment. Whoever knows it can write there, so the
- * processes of runs do not inherit it, and no message quotes it.
+ * Reads the webhook URL and removes it from the environment. The URL is a secret, so child
+ * processes must not inherit it and no message may quote it.
  *
- * @param say - told when the digest cannot be sent
+ * @param say - receives a warning if the digest cannot be sent
  */
 export function takeWebhook(say: (text: string) => void): SendDigest {
   const address = process.env[VARIABLE] ?? '';
@@ -25,19 +28,19 @@ export function takeWebhook(say: (text: string) => void): SendDigest {
   if (address === '') return async () => {};
   const fail = (why: string): void => say(`GONG-E420  no digest was sent: ${why}\n`);
   if (!/^https?:\/\//.test(address) || !URL.canParse(address)) {
-    // Now, not after hours.
-    say(`GONG-E420  no digest will be sent: ${VARIABLE} is no address that begins with https://\n`);
+    // The warning is printed now rather than after hours of testing.
+    say(`GONG-E420  no digest will be sent: ${VARIABLE} must be a URL that starts with https://\n`);
     return async () => {};
   }
   return async (result) => {
     const signal = AbortSignal.timeout(TIMEOUT_MS);
     try {
       const status = await postJson(new URL(address), { text: digestOf(result) }, signal);
-      if (status < 200 || status > 299) fail(`the webhook answered with status ${status}`);
+      if (status < 200 || status > 299) fail(`the webhook responded with status ${status}`);
     } catch (error) {
       fail(
         signal.aborted
-          ? `no answer within ${TIMEOUT_MS / 1000} s${PROXY_HINT}`
+          ? `no response within ${TIMEOUT_MS / 1000} s${PROXY_HINT}`
           : explainError(error),
       );
     }
@@ -54,26 +57,26 @@ function explainError(error: unknown): string {
   return `the webhook cannot be reached${typeof code === 'string' ? ` (${code})` : ''}${PROXY_HINT}`;
 }
 
-/** A night in at most ten lines. */
+/** Summarizes a nightly run in at most ten lines. */
 export function digestOf(result: NightResult): string {
   const { findings, problems, cells, exit, night } = result;
   const runs = cells.reduce((sum, cell) => sum + cell.runs, 0);
   const more = findings.length - FINDINGS_TOLD;
   const link = jobPage();
   return [
-    `Gong: ${findings.length === 0 ? 'nothing found' : count(findings.length, 'finding')} in ${quote(night)}`,
-    `${count(runs, 'run')}; exit ${exit}, ${meaningOfExit(exit)}`,
+    `Gong: ${findings.length === 0 ? 'nothing found' : plural(findings.length, 'finding')} in ` + `${quote(night)}`,
+    `${plural(runs, 'run')}; exit ${exit}, ${meaningOfExit(exit)}`,
     describePower(result),
     ...findings
       .slice(0, FINDINGS_TOLD)
       .map(({ name, sentence }) => `- ${quote(sentence === null ? name : `${name}: ${sentence}`)}`),
     ...(more > 0 ? [`- and ${more} more`] : []),
-    ...(problems.length > 0 ? [`${count(problems.length, 'problem')}: see the summary`] : []),
+    ...(problems.length > 0 ? [`${plural(problems.length, 'problem')}: see the summary`] : []),
     ...(link === undefined ? [] : [link]),
   ].join('\n');
 }
 
-/** Where CI shows the job with its summary and results. */
+/** Returns the URL of the current CI job. */
 function jobPage(): string | undefined {
   const { env } = process;
   const run = env['GITHUB_RUN_ID'];
@@ -82,12 +85,13 @@ function jobPage(): string | undefined {
     : `${env['GITHUB_SERVER_URL']}/${env['GITHUB_REPOSITORY']}/actions/runs/${run}`;
 }
 
-/** Chats read `<!channel>`, `@all` and links in a text; not in code, and not without angle brackets. */
+/**
+ * Quotes text as inline code without angle brackets, so that chats do not interpret `<!channel>`,
+ * `@all` or links.
+ */
 function quote(text: string): string {
   const plain = printable(shortened(text, LENGTH_MAX));
   return `\`${plain.replaceAll('<', '‹').replaceAll('>', '›').replaceAll('`', "'")}\``;
 }
 
-function count(number: number, what: string): string {
-  return `${number} ${what}${number === 1 ? '' : 's'}`;
-}
+

@@ -14,6 +14,6 @@ test.each([
   ['KeyError: 3', ['Traceback (most recent call last):', '  File "a.py"', 'KeyError: 3']],
   ['the disk is corrupt', ['Error: a client left', 'the disk is corrupt']],
   [undefined, []],
-])('the fatal line is %s', (expected, lines) => {
+])('findFatalLine extracts %s from a crash log', (expected, lines) => {
   expect(findFatalLine(lines)).toBe(expected);
 });

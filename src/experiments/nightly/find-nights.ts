@@ -5,22 +5,25 @@ import { readLogLines } from './night-log.ts';
 export const RESULT = 'night.json';
 export const LOG = 'log.jsonl';
 export const NIGHTS = 'nights';
-/** How far below a named directory a results directory may be. */
+/** The maximum depth at which results directories are searched. */
 const DEPTH_MAX = 6;
 
-/** The place where one machine left its results. */
+/** The location of one machine's results. */
 export interface NightSource {
-  /** The directory that holds the log and the nights. */
+  /** The directory that contains the log and the directories of the nightly runs. */
   readonly nights: string;
-  /** The name of the night to merge; undefined if the machine began none. */
+  /** The name of the nightly run to merge; undefined if the machine started none. */
   readonly night: string | undefined;
-  /** The latest night of each other suite that the machine ran. */
+  /** The latest nightly run of each other suite on this machine. */
   readonly otherNights: readonly string[];
-  /** The user named this night's own directory. */
+  /** True if the user passed the directory of this nightly run itself. */
   readonly isNamed: boolean;
 }
 
-/** Finds the directory of a night, a results directory, or any number of them below a directory. */
+/**
+ * Finds nightly runs in a directory, which may be a nightly run, a results directory or an ancestor
+ * of several.
+ */
 export function findNights(directory: string): readonly NightSource[] {
   if (existsSync(path.join(directory, RESULT)) || isUnfinishedNight(directory)) {
     return [{ ...sourceOfNight(directory), isNamed: true }];
@@ -64,20 +67,27 @@ function holdsNights(directory: string): boolean {
   return path.basename(directory) === NIGHTS && listReported(directory).length > 0;
 }
 
-/** The latest night of each suite that this machine began, finished or not. The newest is first. */
+/**
+ * Returns the latest nightly run of each suite that this machine started, finished or not, newest
+ * first.
+ */
 function findLatest(nights: string): readonly string[] {
   const lines = readLogLines(path.join(nights, LOG));
   const merged = new Set(lines.flatMap((line) => (line.type === 'merged' ? line.shards : [])));
-  // A merged log also lists the nights of other machines. CI artifacts omit empty directories.
+  // A merged log also lists the nightly runs of other machines. CI artifacts omit empty
+  // directories.
   const begun = lines
     .flatMap(({ type, night }) => (type === 'begin' ? [night] : []))
     .filter((night) => !merged.has(night) || existsSync(path.join(nights, night)));
-  // The names begin with the time.
+  // The names start with a timestamp, so they sort chronologically.
   const newestFirst = [...begun, ...listReported(nights)].toSorted().toReversed();
   return [...Map.groupBy(newestFirst, suiteOfNight).values()].flatMap((own) => own.slice(0, 1));
 }
 
-/** The name of a night is `<utc>-<suite>`, followed by `-<index>-of-<count>` for a shard. */
+/**
+ * Extracts the suite from the name of a nightly run: `<utc>-<suite>`, plus `-<index>-of-<count>`
+ * for a shard.
+ */
 export function suiteOfNight(night: string): string {
   return night.replace(/^\d{8}T\d{6}Z-/, '').replace(/-\d+-of-\d+$/, '');
 }

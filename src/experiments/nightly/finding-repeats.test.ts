@@ -8,7 +8,7 @@ import { FindingRepeats } from './finding-repeats.ts';
 
 const FINDING = 'raft: not linearizable';
 
-test('a violation that needs its fault is shown again by a schedule in which any leader may be hit', async () => {
+test('a violation that needs its fault is reproduced by a schedule that targets whichever node leads', async () => {
   using run = await sampleRun({ isStale: true });
   const folder = mkdtempSync(path.join(tmpdir(), 'gong-repeats-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
@@ -40,7 +40,7 @@ test('a violation that needs its fault is shown again by a schedule in which any
   expect(await repeats.best(FINDING)).toMatchObject({ tried: { runs: 3, failed: 3 } });
 });
 
-test('a finding whose run directory is gone has nothing to repeat', async () => {
+test('a finding whose run directory was deleted cannot be reproduced', async () => {
   const base = { night: 'n', cell: 'c', seed: '7', at: '', seconds: 1, exit: 1, version: 'v' };
   const directory = path.join(tmpdir(), 'gong-no-such-run');
   const run: PastRun = { ...base, type: 'run', purpose: 'search', finding: FINDING, directory };

@@ -13,16 +13,16 @@ import { readRecord } from './run-facts.ts';
 
 type InjectedFault = Extract<FaultRecord, { readonly outcome: 'injected' }>;
 
-/** The history and the log of the cluster tell of the same fault at almost the same time. */
+/** The history and the cluster log record the same fault within this time of each other. */
 const SAME_NS = 1_000_000_000;
 
-/** A run that found something, as far as it can be repeated. */
+/** The data needed to reproduce a failed run. */
 interface FailedRun {
   readonly faults: readonly InjectedFault[];
   readonly known: FaultsKnown;
-  /** Of `gong run`, without its faults. */
+  /** The arguments of `gong run`, without the faults. */
   readonly words: readonly string[];
-  /** How files that belong to it begin. */
+  /** The path prefix of the run's schedule files. */
   readonly prefix: string;
 }
 
@@ -31,7 +31,7 @@ export interface Repeat {
   readonly words: readonly string[];
 }
 
-/** How to see what a night found again: what was tried, what is next, and what is best so far. */
+/** Tracks the attempts to reproduce each finding, and chooses the next and the best attempt. */
 export class FindingRepeats {
   readonly #cells: readonly Cell[];
   readonly #folder: string;
@@ -39,8 +39,8 @@ export class FindingRepeats {
   readonly #failed = new Map<string, FailedRun>();
 
   /**
-   * @param parts.folder - of the night: schedules are written there, so that commands can name them
-   * @param parts.runs - of this night so far
+   * @param parts.folder - receives the schedule files that the reproduction commands name
+   * @param parts.runs - returns the runs of this nightly run so far
    */
   constructor(parts: {
     readonly cells: readonly Cell[];
@@ -53,7 +53,9 @@ export class FindingRepeats {
   }
 
   /**
-   * @returns undefined when nothing better can be found. `isKnown`: some way to see it again is known, with more faults.
+   * Returns the next attempt, or undefined if none could improve the result. `isKnown` is true if a
+   * reproduction with more faults is already known.
+   *
    * @throws UserError (`infrastructure`, GONG-E041)
    */
   async next(finding: string): Promise<(Repeat & { readonly isKnown: boolean }) | undefined> {
@@ -64,7 +66,11 @@ export class FindingRepeats {
     return { ...(await repeatWith(failed, next.attempt)), isKnown: next.known !== undefined };
   }
 
-  /** @returns undefined when nothing of its run is left. @throws UserError (`infrastructure`, GONG-E041) */
+  /**
+   * Returns the best reproduction, or undefined if the run's directory no longer exists.
+   *
+   * @throws UserError (`infrastructure`, GONG-E041)
+   */
   async best(finding: string): Promise<(Repeat & { readonly tried: Tried }) | undefined> {
     const failed = await this.#failedRun(finding);
     if (failed === undefined) return undefined;
@@ -133,6 +139,6 @@ async function repeatWith(
 
 function scheduled({ kind, shape, atNs, durationNs, victims, value }: InjectedFault): object {
   const fault = { kind, shape, atNs, durationNs };
-  // Another node leads next time: the shape finds it.
+  // Another node may be the leader next time, so the shape selects the node again.
   return shape.includes('leader') ? fault : { ...fault, nodes: victims, value };
 }

@@ -13,7 +13,7 @@ function countByName(...runs: readonly PastRun[]): Record<string, number> {
   return Object.fromEntries(findingsOf(runs).map((each) => [each.name, each.runs.length]));
 }
 
-test('crashes of the same kind have one name, whatever their addresses and numbers', () => {
+test('crashes that differ only in addresses and numbers get the same name', () => {
   const [first, second] = [
     'panic: index 7 out of range at 0x7ffee1',
     'panic: index 12 out of range at 0x7aa',
@@ -37,7 +37,7 @@ test('violations are grouped by workload and kind', () => {
   });
 });
 
-test('an undecided kind joins the definite kind of its own combination only', () => {
+test('an ambiguous anomaly is merged with a definite one only within the same combination', () => {
   expect(
     countByName(
       violation('register', 'stale-or-lost', 'a'),

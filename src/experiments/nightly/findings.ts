@@ -3,7 +3,7 @@ import type { PastRun } from './night-log.ts';
 
 /** Runs that failed in the same way: one target, workload and kind of anomaly, or one fatal line. */
 export interface Finding {
-  /** `store: not linearizable (register, stale-read)`. */
+  /** A name such as `store: not linearizable (register, stale-read)`. */
   readonly name: string;
   readonly runs: readonly PastRun[];
 }
@@ -19,7 +19,10 @@ export function findingsOf(runs: readonly PastRun[]): readonly Finding[] {
     .toSorted((a, b) => b.runs.length - a.runs.length);
 }
 
-/** One defect shows a definite kind in some runs of a combination, and only its symptoms in others. */
+/**
+ * Maps each symptom to its possible causes. One defect can show as a cause in some runs and as a
+ * symptom in others.
+ */
 const CAUSES: Partial<Record<AnomalyKind, readonly AnomalyKind[]>> = {
   'lost-update': ['lost-write'],
   'stale-or-lost': ['lost-write', 'lost-update', 'stale-read'],
@@ -32,7 +35,10 @@ function moreSpecific(run: PastRun, searches: readonly PastRun[]): PastRun | und
     .find((found) => found !== undefined);
 }
 
-/** @param violation.isolation - the broken level; undefined for a violation of linearizability */
+/**
+ * @param violation.isolation - the violated isolation level; undefined for a violation of
+ *   linearizability
+ */
 export function nameViolation(violation: {
   readonly target: string;
   readonly workload: string;

@@ -19,7 +19,7 @@ const KNOWN = {
   expires: '2999-01-01',
 };
 
-/** Runs a night against the flawed store, and interrupts it after a number of runs. */
+/** Runs a suite against the flawed store and interrupts it after the given number of runs. */
 async function runNight(
   project: ScratchProject,
   suite: { readonly settings: readonly object[]; readonly known: readonly object[] },
@@ -45,7 +45,7 @@ async function runNight(
 }
 
 test(
-  'with --expect, a night counts excused violations, keeps their history and finds other kinds',
+  'with --expect, a nightly run counts excused violations, keeps their history and finds other kinds',
   async () => {
     using project = new ScratchProject();
     const settings = [{ staleEvery: 3 }, { inventEvery: 3 }];

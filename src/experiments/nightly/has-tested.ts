@@ -7,7 +7,7 @@ const WITHOUT_TEST: ReadonlySet<number | null> = new Set([
   EXIT.infrastructure,
 ]);
 
-/** Whether a run came so far that it could have seen something. @param exit - null: it was killed */
+/** Returns true if a run got far enough to test the store. `exit` is null if the run was killed. */
 export function hasTested(exit: number | null): boolean {
   return !WITHOUT_TEST.has(exit);
 }

@@ -4,18 +4,18 @@ import { infrastructureReason } from './night-outcome.ts';
 import { distinctPrograms, type NightFinding, type Shard, type ShardResult } from './result.ts';
 
 /**
- * Combines shards into the result that one machine would have reported.
+ * Combines shards into the result that a single machine would have reported.
  *
- * @param shards - of one suite, each once; at least one
- * @param night - its name
+ * @param shards - distinct shards of one suite; not empty
+ * @param night - the name of the merged nightly run
  */
 export function joinNights(shards: readonly ShardResult[], night: string): ShardResult {
   const [first] = shards;
-  if (first === undefined) throw new Error('there is one shard at least');
+  if (first === undefined) throw new Error('expected at least one shard');
   const { suite, shard } = first;
   const combinations = shards.find((each) => each.combinations.length > 0)?.combinations ?? [];
   const missing = missingShards(shards, shard).map(
-    (each) => `shard ${nameOf(each)} is missing, with all that it ran`,
+    (each) => `shard ${nameOf(each)} is missing, so its combinations have no results`,
   );
   const { exit, reasons } = decideOutcome(
     [],
@@ -41,7 +41,7 @@ export function joinNights(shards: readonly ShardResult[], night: string): Shard
     clientControls: addCaught(shards.flatMap(({ clientControls }) => clientControls ?? [])),
     maskedControls: shards.reduce((sum, { maskedControls = 0 }) => sum + maskedControls, 0),
     controlCrashes: shards.flatMap(({ controlCrashes = [] }) => controlCrashes),
-    // All shards plan from one log, so the one that knows most knows all.
+    // All shards plan from the same log, so the largest count includes the others.
     earlierControls: shards
       .map(({ earlierControls }) => earlierControls)
       .reduce((a, b) => (b.planted > a.planted ? b : a)),
@@ -63,7 +63,7 @@ export function nameOf({ index, count }: Shard): string {
   return `${index}/${count}`;
 }
 
-/** A reason that concerned the whole night of a shard now names that shard. */
+/** Attributes the reasons that concern a whole shard to that shard. */
 function reasonsWithShard({ reasons, shard }: ShardResult): readonly Reason[] {
   const name = `shard ${nameOf(shard)}`;
   return reasons.map((reason) => ({ ...reason, subject: reason.subject ?? name }));
@@ -83,7 +83,7 @@ function missingShards(shards: readonly ShardResult[], { count }: Shard): readon
   );
 }
 
-/** By their names, with the command that shows each most often. */
+/** Merges findings by name and keeps the command with the highest reproduction rate. */
 function joinFindings(all: readonly NightFinding[]): readonly NightFinding[] {
   return [...Map.groupBy(all, ({ name }) => name)]
     .map(([name, alike]): NightFinding => {

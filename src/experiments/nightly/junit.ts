@@ -5,7 +5,10 @@ import { outcomeSuite } from '../outcome/render.ts';
 import type { NightResult } from './result.ts';
 import { describeCrashes, describePrograms } from './text.ts';
 
-/** For CI: a test for each reason, each finding, each combination, and whether the night could have seen anything. */
+/**
+ * Formats a nightly run as JUnit XML, with test cases for its reasons, findings, combinations and
+ * self-tests.
+ */
 export function nightJunit(result: NightResult): string {
   const { suite, startedAt, night, exit } = result;
   const facts = {
@@ -41,7 +44,7 @@ function findings({ findings: all }: NightResult): Suite {
   return { name: 'findings', seconds: 0, cases };
 }
 
-/** A combination has the result of its worst reason. */
+/** Each combination gets the result of its most severe reason. */
 function cells(result: NightResult): Suite {
   const cases = result.cells.map(({ cell: name, runs }): TestCase => {
     const reasons = result.reasons.filter(({ subject }) => subject === name);

@@ -12,19 +12,22 @@ import { readSuite } from './suite.ts';
 const ROOT = path.resolve(import.meta.dirname, '../../..');
 const MANIFEST = readFileSync(path.join(ROOT, 'docs/kubernetes-job.yaml'), 'utf8');
 
-/** What Kubernetes would refuse: values that do not fit its schema, and fields that it does not have. */
+/** Returns the schema violations and unknown fields that Kubernetes would reject. */
 function problemsOf(manifest: string): readonly string[] {
   const unread = new Set<string>();
   try {
-    // An instance would be a copy, of which nobody knows what was read.
+    // A Job instance would copy the manifest, which would hide which fields are read.
     Job.prototype.validate.call(watch(parse(manifest) as IJob, 'job', unread));
   } catch (error) {
     return [String(error)];
   }
-  return [...unread].map((field) => `${field} is no field`);
+  return [...unread].map((field) => `unknown field ${field}`);
 }
 
-/** The validator lets unknown fields pass, but reads every field that it knows. */
+/**
+ * Tracks the fields that are never read. The validator ignores unknown fields but reads all known
+ * ones.
+ */
 function watch<T extends object>(value: T, place: string, unread: Set<string>): T {
   const parts = new Map(
     Object.entries(value).map(([name, part]: [string, unknown]) => {
@@ -42,24 +45,24 @@ function watch<T extends object>(value: T, place: string, unread: Set<string>): 
   });
 }
 
-test("the Job of the manual fits Kubernetes' schema", () => {
+test('the Kubernetes Job in the manual matches the Job schema', () => {
   expect(problemsOf(MANIFEST)).toEqual([]);
 });
 
 test.each([
-  ['a field with another name', 'completionMode:', 'completionsMode:', 'job.spec.completionsMode'],
+  ['a misspelled field', 'completionMode:', 'completionsMode:', 'job.spec.completionsMode'],
   [
-    'a command that is no list',
+    'a command that is not a list',
     /command:[^]*?resources:/,
     'command: gong\n          resources:',
     'array',
   ],
-])('%s does not', (_name, right, wrong, says) => {
+])('the Kubernetes schema check rejects %s', (_name, right, wrong, says) => {
   const problems = problemsOf(MANIFEST.replace(right, wrong));
   expect(problems).toEqual([expect.stringContaining(says)]);
 });
 
-describe.runIf(hasEngine)('the command of that Job', () => {
+describe.runIf(hasEngine)('the command of the Kubernetes Job', () => {
   test('gives each combination to exactly one of its four pods', async () => {
     const { spec } = parse(MANIFEST) as IJob;
     const [, , script = ''] = spec?.template.spec?.containers[0]?.command ?? [];

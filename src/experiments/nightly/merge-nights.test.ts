@@ -29,7 +29,7 @@ function merge(folder: string, ...shards: readonly string[]) {
   return spawnSync(process.execPath, words, { encoding: 'utf8' });
 }
 
-/** The results directory of a machine that ran the cell of its number, and found something. */
+/** Creates the results directory of a shard that ran one combination and has one finding. */
 function shard(
   name: string,
   index: number,
@@ -64,7 +64,7 @@ function shard(
     failed: index,
     runs: 9,
   };
-  // As the last release wrote it.
+  // This is the format of the last release.
   const result: Omit<ShardResult, 'reasons' | 'excused'> = {
     schema: 1,
     night,
@@ -91,7 +91,7 @@ function shard(
   return root;
 }
 
-test('four shards are one night, with each combination once and one finding', () => {
+test('four shards merge into one result that lists each combination once and one finding', () => {
   const shards = [3, 1, 4, 2].map((index) => shard(`machine${index}`, index));
   const { status, stderr } = merge('whole', ...shards);
   expect([status, stderr]).toEqual([1, expect.stringContaining('20261221T020001Z-s')]);
@@ -104,13 +104,13 @@ test('four shards are one night, with each combination once and one finding', ()
   const [finding, ...others] = night.findings;
   expect([others.length, finding?.runs.length]).toEqual([0, 4]);
   expect(finding?.runs.every(({ directory = '' }) => existsSync(directory))).toBe(true);
-  // The one that failed most often, with its schedule beside it.
+  // The merged finding keeps the command with the highest failure rate, and its schedule is copied.
   const schedule = finding?.again?.command.split(' ').at(-1) ?? '';
   expect(readFileSync(schedule, 'utf8')).toBe('4');
   for (const name of ['summary.md', 'junit.xml', 'index.html']) {
     expect(existsSync(path.join(folder, name))).toBe(true);
   }
-  // Later nights plan from all that the machines did, as from one night that is over.
+  // The merged log shows the runs of all machines as one finished nightly run.
   const log = new NightLog(path.join(nights, 'log.jsonl'));
   expect(log.runs.map(({ cell }) => cell).toSorted()).toEqual(CELLS);
   const names = [...log.runs, ...log.marks].map((line) => line.night);
@@ -118,7 +118,7 @@ test('four shards are one night, with each combination once and one finding', ()
   expect(log.marks.every(({ type }) => type === 'end')).toBe(true);
 });
 
-test('a night without one of its shards says so, and is never green', () => {
+test('a merge with a missing shard names the shard and exits with 75', () => {
   const shards = [1, 2, 4].map((index) => shard(`green${index}`, index, GREEN, [{}]));
   const { status, stdout } = merge('missing', ...shards);
   expect(status).toBe(75);
@@ -126,7 +126,7 @@ test('a night without one of its shards says so, and is never green', () => {
   expect(stdout).toContain('| c | 0 |');
 });
 
-test('what is no part of the same night is refused', () => {
+test('gong merge rejects duplicate shards, shards of other suites and empty directories', () => {
   const first = shard('first', 1);
   const refusals = [
     [shard('again', 1), 'GONG-E413'],
@@ -140,7 +140,10 @@ test('what is no part of the same night is refused', () => {
   }
 });
 
-/** Four shards below one directory. All but the last one pass. */
+/**
+ * Creates four shards below one directory. The first three pass, and `logged` sets the runs of the
+ * last.
+ */
 function parts(name: string, logged: readonly Partial<PastRun>[] = [{}]): string {
   for (const index of [1, 2, 3]) shard(`${name}/gong-${index}`, index, GREEN, [{}]);
   const cells = [{ cell: 'd', runs: logged.length, exit: 0, why: null, lastAt: null }];
@@ -154,7 +157,7 @@ async function merged(directories: readonly string[], force: boolean = false) {
   return { ...result, texts: result.reasons.map(({ subject, text }) => `${subject}: ${text}`) };
 }
 
-/** Logs the start of another night of shard 1 or 4. */
+/** Logs the start of another nightly run of shard 1 or 4. */
 function beginNight(root: string, index: 1 | 4, at: string): { log: NightLog; night: string } {
   const machine = index === 1 ? 'gong-1' : 'deep/er/results';
   const log = new NightLog(path.join(root, machine, 'nights/log.jsonl'));
@@ -177,7 +180,7 @@ test('a single artifact that was unpacked into the directory is one shard of fou
   }
 });
 
-test('a machine that only has the merged log of yesterday is a missing shard', async () => {
+test('a machine that has only the previous merged log counts as a missing shard', async () => {
   const root = parts('cached');
   const resultsDir = path.join(place, 'cache');
   await mergeShards([root], { resultsDir });
@@ -186,7 +189,7 @@ test('a machine that only has the merged log of yesterday is a missing shard', a
   expect((await merged([root])).texts).toEqual([expect.stringContaining('shard 2/4 is missing')]);
 });
 
-test('a killed shard is incomplete, and shows its finding instead of its previous night', async () => {
+test('a killed shard is reported as incomplete, with its own finding instead of its previous result', async () => {
   const root = parts('killed');
   const at = '2026-12-21T02:00:05Z';
   const { log, night } = beginNight(root, 4, at);
@@ -222,12 +225,12 @@ test.each(['2026-12-21T02:10:00Z', '2026-12-22T02:00:00Z'])(
   },
 );
 
-test('a shard that the last release passed wrongly is decided again from its log', async () => {
+test('a shard that the last release wrongly passed is re-evaluated from its log', async () => {
   const lastWins = parts('last-wins', [{ exit: 3, sentence: 'p99 < 1ms' }, { seed: '8' }]);
   expect(await merged([lastWins])).toMatchObject({ exit: 3, texts: ['d: p99 < 1ms'] });
   const control = { purpose: 'control', exit: 64 } as const;
   expect(await merged([parts('given-up', [{}, control, control])])).toMatchObject({
     exit: 64,
-    texts: [expect.stringContaining('was given up')],
+    texts: [expect.stringContaining('was abandoned')],
   });
 });

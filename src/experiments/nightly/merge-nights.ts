@@ -21,17 +21,17 @@ interface MergeOptions {
   readonly resultsDir: string;
   /** Accepts shards that look outdated. */
   readonly force?: boolean;
-  /** Absent: the suite that ran last. */
+  /** The suite to merge; defaults to the suite that ran last. */
   readonly suite?: string;
 }
 
-/** @returns the directory of the first night in or below a directory; undefined if there is none */
+/** Returns the directory of the first nightly run in or below a directory, if any. */
 export function findNight(directory: string): string | undefined {
   const [source] = findNights(directory);
   return source && path.join(source.nights, source.night ?? '');
 }
 
-/** `gong merge` for nights. @throws as `mergeShards` */
+/** `gong merge` for nightly runs. @throws the errors of `mergeShards` */
 export async function mergeNights(
   directories: readonly string[],
   flags: MergeOptions & { readonly json?: boolean },
@@ -41,10 +41,12 @@ export async function mergeNights(
 }
 
 /**
- * Makes one night of the results that `gong nightly --shard` left on several machines, and saves it.
+ * Merges the results of `gong nightly --shard` from several machines and saves them as one nightly
+ * run.
  *
- * @throws UserError (`usage`): GONG-E411 a directory without a night, GONG-E412 shards of different suites, GONG-E413 one
- *   that is there twice, GONG-E561 another suite failed; (`infrastructure`, GONG-E041)
+ * @throws UserError (`usage`) GONG-E411 if a directory has no nightly run, GONG-E412 for shards of
+ *   different suites, GONG-E413 for a duplicate shard, GONG-E561 if another suite failed;
+ *   (`infrastructure`) GONG-E041
  */
 export async function mergeShards(
   directories: readonly string[],
@@ -91,7 +93,7 @@ function findSources(directories: readonly string[]): readonly NightSource[] {
     (each) => each.sources.length === 0 && !roots.has(path.resolve(each.directory, '..')),
   );
   if (empty !== undefined) {
-    throw noNight(empty.directory, `neither ${RESULT} nor ${NIGHTS}/${LOG} is in or below it`);
+    throw noNight(empty.directory, `it contains neither ${RESULT} nor ${NIGHTS}/${LOG}`);
   }
   return sources;
 }
@@ -102,7 +104,10 @@ function readMerges(folders: readonly string[]): readonly MergeMark[] {
     .filter((line) => line.type === 'merged');
 }
 
-/** A machine that has a log and began no night yields no shard, which is then reported as missing. */
+/**
+ * A machine that has a log but started no nightly run yields no shard, so its shard is reported as
+ * missing.
+ */
 function readShards(
   directories: readonly string[],
   sources: readonly NightSource[],
@@ -117,15 +122,15 @@ function readShards(
   if (shards.length > 0) return shards;
   const why =
     suite === undefined
-      ? 'the log lists only nights that were merged before'
-      : `no machine has a night of the suite ${suite}`;
+      ? 'the log lists only nightly runs that were already merged'
+      : `no machine has a nightly run of the suite ${suite}`;
   throw noNight(directories.join(', '), why);
 }
 
 /** The failures of an outdated shard still count. Its passes do not. */
 function asOutdated(result: ShardResult, why: string): ShardResult {
   const { night, problems, cells, reasons } = result;
-  const text = `the shard is outdated: its latest night is ${night}, and ${why}; --force accepts it`;
+  const text = `the shard is outdated: its latest nightly run is ${night}, and ${why}; pass --force to accept it`;
   const none = { planted: 0, found: 0 };
   return {
     ...withReasons(result, [infrastructureReason(text)]),
@@ -144,7 +149,7 @@ function bySharedOrder(a: ShardNight, b: ShardNight): number {
 
 function refuseOthers(shards: readonly ShardNight[]): void {
   const first = shards.find(({ result }) => result.combinations.length > 0) ?? shards[0];
-  if (first === undefined) throw new Error('there is one shard at least');
+  if (first === undefined) throw new Error('expected at least one shard');
   const { suite, shard: part, combinations } = first.result;
   const other = shards.find(
     ({ result }) =>
@@ -155,9 +160,9 @@ function refuseOthers(shards: readonly ShardNight[]): void {
   if (other !== undefined) {
     throw usageError({
       code: 'GONG-E412',
-      what: `${first.folder} and ${other.folder} are not parts of one night`,
-      why: 'their suites, or the numbers of their shards, differ',
-      fix: 'merge what one command line left, which differed in --shard alone',
+      what: `${first.folder} and ${other.folder} are not shards of the same nightly run`,
+      why: 'their suites or shard counts differ',
+      fix: 'merge only results of commands that differ in nothing but the index in --shard',
     });
   }
   for (const [i, { folder, result }] of shards.entries()) {
@@ -165,14 +170,14 @@ function refuseOthers(shards: readonly ShardNight[]): void {
     if (before?.result.shard.index !== result.shard.index) continue;
     throw usageError({
       code: 'GONG-E413',
-      what: `shard ${nameOf(result.shard)} is there twice`,
+      what: `shard ${nameOf(result.shard)} appears twice`,
       why: `it is in ${before.folder} and in ${folder}`,
-      fix: 'leave one of them out',
+      fix: 'remove one of them from the input',
     });
   }
 }
 
-/** With paths that lead to the same files from here: other machines had theirs elsewhere. */
+/** Rewrites a shard's paths, which refer to another machine, and copies its schedule files. */
 async function movedTo(folder: string, { folder: from, result }: ShardNight): Promise<ShardResult> {
   const relocate = <Located extends { readonly directory?: string }>(located: Located): Located => {
     const { directory = '', ...rest } = located;

@@ -4,14 +4,14 @@ import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { NightLog } from './night-log.ts';
 
-test('a line that cannot be written still counts for this night', () => {
+test('a log line that cannot be written still counts for the current nightly run', () => {
   const log = new NightLog(path.join(tmpdir(), 'gong-no-such-folder/log.jsonl'));
   const mark = { type: 'begin', night: 'n1', suite: 's', shard: '1/1', at: '2026-12-21' } as const;
   expect(() => log.add(mark)).toThrow(expect.objectContaining({ code: 'GONG-E041' }));
   expect(log.marks).toEqual([mark]);
 });
 
-test('a line that a kill tore is left out, and the next one stands on a line of its own', () => {
+test('a torn log line is ignored, and the next entry starts on a new line', () => {
   const folder = mkdtempSync(path.join(tmpdir(), 'gong-night-log-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const file = path.join(folder, 'log.jsonl');

@@ -3,27 +3,27 @@ import type { AnomalyKind } from '../../contracts/anomaly.ts';
 import type { TestedProgram } from '../../results/program.ts';
 import { cannotWrite } from '../../results/write-error.ts';
 
-/** A program, and the name of its target in the suite. */
+/** A tested program and the name of its target in the suite. */
 export type TargetProgram = TestedProgram & { readonly target: string };
 
-/** One run of a night, as all later nights know it. */
+/** The log entry of one run in a nightly suite. */
 export interface PastRun {
   readonly type: 'run';
-  /** Name of the night's directory. */
+  /** The directory name of the nightly run. */
   readonly night: string;
   readonly cell: string;
   readonly seed: string;
   /**
-   * `search`: what the night is for; `repeat`: whether a violation comes again, and with how few faults; `control`: a
-   * planted bug that it must find.
+   * `search` looks for bugs, `repeat` tries to reproduce a finding with fewer faults, and `control`
+   * is a self-test with a planted bug.
    */
   readonly purpose: 'search' | 'repeat' | 'control';
-  /** When it ended, ISO 8601. */
+  /** The end time, in ISO 8601 format. */
   readonly at: string;
   readonly seconds: number;
-  /** Null: it did not say how it ended. */
+  /** Null if the run reported no exit code. */
   readonly exit: number | null;
-  /** What it found, by the finding's name. */
+  /** The name of the run's finding. */
   readonly finding?: string;
   /** The most serious kind of violation that `--expect` does not cover. */
   readonly anomaly?: AnomalyKind;
@@ -33,59 +33,62 @@ export interface PastRun {
     readonly count: number;
     readonly excuse?: string | undefined;
   }[];
-  /** The name of the target that was given up after this run. */
+  /** The name of the target that was abandoned after this run. */
   readonly abandoned?: string;
-  /** Why the run did not pass. */
+  /** The explanation of why the run did not pass. */
   readonly sentence?: string;
-  /** Of a repeat: which way to see the violation again it tried. */
+  /** For a repeat: the name of the reproduction attempt. */
   readonly attempt?: string;
-  /** Of a control: the planted bug. */
+  /** For a self-test: the planted bug. */
   readonly plantedBug?: string;
   readonly plantedIn?: 'client' | 'node' | 'simulator';
-  /** Of a control: `--expect` excused all of its violations. */
+  /** For a self-test: true if `--expect` excused all of its violations. */
   readonly isMasked?: boolean;
-  /** Of a control with a bug in the client: the store crashed. The value names the crash. */
+  /** For a self-test with a client bug: the name of the store's crash, if it crashed. */
   readonly crash?: string;
   readonly directory?: string;
-  /** Of a search run with real processes. */
+  /** For a search run with real processes: the tested program. */
   readonly program?: TargetProgram;
-  /** Of a simulated run: the seeds that it was to search, such as `1..10`. */
+  /** For a simulated run: the range of seeds to search, such as `1..10`. */
   readonly seeds?: string;
-  /** Of a simulated run: of all that happened in it. The same seeds have the same. */
+  /** For a simulated run: a hash of all events, which depends only on the seeds. */
   readonly digest?: string;
-  /** Of a simulated run that found something: the command that shows it again, each time. */
+  /** For a simulated run with a finding: the command that reproduces it deterministically. */
   readonly again?: string;
-  /** Of a run with real processes: a digest of its target that is equal on all shards of a night. */
+  /** For a run with real processes: a digest of its target that is equal on all shards. */
   readonly build?: { readonly target: string; readonly digest: string };
-  /** Changes when the target, its program or its settings do. */
+  /** A hash that changes when the target, its program or its settings change. */
   readonly version: string;
 }
 
-/** A night begins, or is over. A night without its end was killed, and may go on. */
+/**
+ * Marks the start or end of a nightly run. A run without an end mark was killed and can be resumed.
+ */
 export interface NightMark {
   readonly type: 'begin' | 'end';
   readonly night: string;
   readonly suite: string;
   readonly shard: string;
   readonly at: string;
-  /** Of an `end`: the exit code of the night. Logs of earlier versions lack it. */
+  /** For an `end` mark: the exit code. Logs of earlier versions lack it. */
   readonly exit?: number;
-  /** Of a night that was merged: what it was called on its own machine. */
+  /** For a merged nightly run: its original name on the shard's machine. */
   readonly shardNight?: string;
 }
 
-/** Shards became one night: whatever they did belongs to it from then on. */
+/** Records a merge. From this line on, the shards' runs belong to the merged nightly run. */
 export interface MergeMark {
   readonly type: 'merged';
   readonly night: string;
-  /** Names of the shards' nights. */
+  /** The names of the shards' nightly runs. */
   readonly shards: readonly string[];
 }
 
 export type NightLine = PastRun | NightMark | MergeMark;
 
 /**
- * What nights did, one line each, appended when it is done. What a kill tore is left out: that run counts as not done.
+ * The append-only log of all nightly runs, with one line per finished run. A line torn by a kill is
+ * ignored, so that run counts as not done.
  */
 export class NightLog {
   readonly #path: string;
@@ -109,7 +112,7 @@ export class NightLog {
   }
 
   /**
-   * Takes over what the logs of other machines have, each line once.
+   * Appends the lines of other machines' logs, without duplicates.
    *
    * @throws UserError (`infrastructure`, GONG-E041)
    */
@@ -122,7 +125,9 @@ export class NightLog {
     }
   }
 
-  /** @throws UserError (`infrastructure`, GONG-E041); what is left of this night knows the line all the same */
+  /**
+   * @throws UserError (`infrastructure`, GONG-E041) if the write fails; the line stays in memory
+   */
   add(line: NightLine): void {
     this.#lines.push(line);
     if (line.type === 'merged') this.#merge(line);
@@ -138,13 +143,13 @@ export class NightLog {
     this.#lines = this.#lines.map((line) => {
       if (line.type === 'merged' || !shards.includes(line.night)) return line;
       if (line.type === 'run') return { ...line, night };
-      // A shard that was killed is not gone on with: its results are out.
+      // A killed shard must not be resumed, because its results are already published.
       return { ...line, type: 'end', night, shardNight: line.night };
     });
   }
 }
 
-/** The lines of a log as they were written: a merge does not rename the nights. Empty without a log. */
+/** Returns the lines of a log as written, without applying merges. A missing log has no lines. */
 export function readLogLines(path: string): readonly NightLine[] {
   return textLinesOf(path).flatMap(readLine);
 }

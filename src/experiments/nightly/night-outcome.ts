@@ -8,9 +8,9 @@ import {
 } from '../outcome/outcome.ts';
 
 /**
- * Decides a night from its log. The subject of a run is its combination.
+ * Derives the exit code and reasons of a nightly run from its log.
  *
- * @param runs - of this night, in order, also those before an interruption
+ * @param runs - in order, including those before an interruption
  * @param problems - reasons that the log does not record
  */
 export function decideNight(runs: readonly PastRun[], problems: readonly Reason[]): SetOutcome {
@@ -26,12 +26,12 @@ export function withReasons<Outcome extends SetOutcome>(
   return { ...outcome, exit, reasons };
 }
 
-/** An infrastructure problem of the whole night. */
+/** Creates a reason for an infrastructure problem that concerns the whole nightly run. */
 export function infrastructureReason(text: string): Reason {
   return { exit: EXIT.infrastructure, subject: null, text };
 }
 
-/** One reason for each target that was given up. */
+/** Returns one reason for each abandoned target. */
 export function listAbandoned(runs: readonly PastRun[]): readonly Reason[] {
   const byTarget = new Map(
     runs.flatMap((run) => (run.abandoned === undefined ? [] : [[run.abandoned, run] as const])),
@@ -39,7 +39,7 @@ export function listAbandoned(runs: readonly PastRun[]): readonly Reason[] {
   return Array.from(byTarget, ([target, { exit, sentence = 'the run reported no error' }]) => ({
     exit: exitOfProcess(exit),
     subject: null,
-    text: `${target} was given up: ${sentence}`,
+    text: `${target} was abandoned: ${sentence}`,
   }));
 }
 

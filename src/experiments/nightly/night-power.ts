@@ -4,9 +4,9 @@ import { CLIENT_BUGS } from '../../targets/client-bugs.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import { hasTested } from './has-tested.ts';
 
-/** The results of the self-test runs of a night. */
+/** The self-test results of a nightly run. */
 export interface NightPower {
-  /** Planted bugs that were run, and found. */
+  /** The numbers of planted and detected bugs. */
   readonly controls: Caught;
   /** The part of `controls` that was planted in the client. Results of earlier versions lack it. */
   readonly clientControls?: Caught;
@@ -15,13 +15,14 @@ export interface NightPower {
   /** Self-test runs in which the store crashed although the bug was in the client. They are not in `controls`. */
   readonly controlCrashes?: readonly PastRun[];
   readonly earlierControls: Caught;
-  /** Why the night proved nothing; null if it did not fail its self-test. */
+  /** The reason why the nightly run proved nothing; null if its self-tests passed. */
   readonly blind: string | null;
 }
 
-/** @param earlier - the runs of earlier nights of the same suite */
+/** @param earlier - the runs of earlier nightly runs of the same suite */
 export function measurePower(tonight: readonly PastRun[], earlier: readonly PastRun[]): NightPower {
-  // Earlier versions ran the bugs of nodes with other flags than the suite's.
+  // Earlier versions ran node bugs with other flags than the suite's, so those runs are not
+  // comparable.
   const comparable = earlier.filter((run) => run.plantedIn !== undefined || isInClient(run));
   const hasFinding = tonight.some(
     ({ purpose, finding }) => purpose === 'search' && finding !== undefined,
@@ -32,12 +33,12 @@ export function measurePower(tonight: readonly PastRun[], earlier: readonly Past
     maskedControls: tonight.filter(({ isMasked }) => isMasked === true).length,
     controlCrashes: tonight.filter(isStoreCrash),
     earlierControls: countCaught(comparable),
-    // A finding shows that the night can detect something.
+    // A real finding proves that the suite can detect bugs.
     blind: hasFinding ? null : (explainBlindness(tonight, comparable) ?? null),
   };
 }
 
-/** Real and simulated runs have different checkers, so one of the two may be blind alone. */
+/** Real and simulated runs use different checkers, so each group is evaluated separately. */
 function explainBlindness(
   tonight: readonly PastRun[],
   earlier: readonly PastRun[],
@@ -46,7 +47,8 @@ function explainBlindness(
   const isInNode = (run: PastRun): boolean => !isSimulated(run) && !isInClient(run);
   const compare = (isOfGroup: (run: PastRun) => boolean): string | undefined =>
     whyBlind(countCaught(tonight.filter(isOfGroup)), countCaught(earlier.filter(isOfGroup)));
-  // Bugs of nodes are harder to find: compared together, a different mix would look like a loss.
+  // Node bugs are harder to detect than client bugs. If they were pooled, a different mix would
+  // look like a drop.
   const hasFoundReal = countCaught(tonight.filter((run) => !isSimulated(run))).found > 0;
   const groups = hasFoundReal
     ? [isInClient, isInNode].filter((isOfGroup) => {
@@ -57,7 +59,9 @@ function explainBlindness(
   return [...groups, isSimulated].map(compare).find((why) => why !== undefined);
 }
 
-/** Whether the store crashed in a self-test run whose planted bug cannot explain a crash. */
+/**
+ * Returns true if the store crashed in a self-test run whose planted bug cannot explain a crash.
+ */
 export function isStoreCrash(run: PastRun): boolean {
   return isInClient(run) && (run.exit === EXIT.nodeCrashed || run.crash !== undefined);
 }

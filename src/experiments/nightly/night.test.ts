@@ -5,7 +5,7 @@ import { sampleRun } from '../../report/testing/sample-run.ts';
 import { ScratchProject } from '../../dev/testing/scratch-project.ts';
 import { Night } from './night.ts';
 
-test('the repeats of a finding leave time for the combinations that have not run', async () => {
+test('attempts to reproduce a finding leave time for the combinations that have not run', async () => {
   using project = new ScratchProject();
   using failed = await sampleRun({ isStale: true });
   const found = { exit: 1, finding: 'stale', directory: failed.paths.root };

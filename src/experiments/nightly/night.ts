@@ -16,11 +16,11 @@ import { shrinkPassed } from './prune-passed.ts';
 import { nextSeeds, simulatedWords } from './simulated-runs.ts';
 import { secondsOf } from './suite.ts';
 
-/** Of the whole night, what finding out how to see violations again may take. */
+/** The maximum share of the budget for reproducing findings. */
 const REPEATS_SHARE = 0.6;
-/** The same, once it is known: then it is about fewer faults. */
+/** The maximum share of the budget for minimizing the faults of a reproduced finding. */
 const FEWER_FAULTS_SHARE = 0.3;
-/** A night that has found no planted bug plants this many, even beyond its budget. */
+/** A nightly run that has detected no planted bug tries this many, even beyond its budget. */
 const MISSES_UNTIL_BLIND = 3;
 /** The exit codes of a run that a signal ended before the run had a result. */
 const CUT_SHORT: ReadonlySet<ExitCode> = new Set([
@@ -30,16 +30,16 @@ const CUT_SHORT: ReadonlySet<ExitCode> = new Set([
 ]);
 
 export interface NightParts {
-  /** Name of its directory. */
+  /** The directory name of the nightly run. */
   readonly name: string;
   readonly folder: string;
   readonly cells: readonly Cell[];
   readonly versionOf: (cell: Cell) => string;
   /** The digest of the target of a combination; undefined for a simulated one. */
   readonly buildOf?: ((cell: Cell) => string | undefined) | undefined;
-  /** Begins the seeds of this night's own runs: the date, and the shard. */
+  /** The prefix of new seeds: the date and the shard. */
   readonly seeds: string;
-  /** What simulated seeds are drawn from: the same for all shards. */
+  /** The base of the simulated seeds, which is the same for all shards. */
   readonly simulatedSeeds: string;
   readonly budgetS: number;
   readonly log: NightLog;
@@ -48,21 +48,30 @@ export interface NightParts {
   readonly say: (text: string) => void;
 }
 
-/** One night: it does run after run until its time is up, and knows what it did from its log alone. */
+/**
+ * Schedules runs until the time budget is spent. The runs so far are read from the log, so the
+ * scheduler can resume.
+ */
 export class Night {
-  /** The passes and self-test runs of a resumed night whose target or settings have changed since. */
+  /**
+   * The passed runs and self-tests whose target or settings changed before the nightly run was
+   * resumed.
+   */
   readonly superseded: ReadonlySet<PastRun>;
-  /** Failures from before such a change. They count, but not against the budget. */
+  /**
+   * Failures from before a change of the target. They count for the result but not against the
+   * budget.
+   */
   readonly #carriedOver: ReadonlySet<PastRun>;
-  readonly #parts: NightParts;
+  readonly #options: NightParts;
   readonly #repeats: FindingRepeats;
-  /** A resumed night tries these targets again. The log keeps the failure. */
+  /** The abandoned targets. A resumed run tries them again, and the log keeps the failure. */
   readonly #abandoned = new Set<string>();
-  /** Why it ended early. */
+  /** The reason for stopping early. */
   #ended: string | undefined;
 
   constructor(parts: NightParts) {
-    this.#parts = parts;
+    this.#options = parts;
     const { cells, folder, log, name, versionOf } = parts;
     const versions = new Map(cells.map((cell) => [cell.id, versionOf(cell)]));
     const old = log.runs.filter(
@@ -78,19 +87,19 @@ export class Night {
   }
 
   get runs(): readonly PastRun[] {
-    const { log, name } = this.#parts;
+    const { log, name } = this.#options;
     return log.runs.filter((run) => run.night === name && !this.superseded.has(run));
   }
 
   async run(): Promise<void> {
-    const { signal, budgetS } = this.#parts;
+    const { signal, budgetS } = this.#options;
     try {
       while (!signal.aborted && this.#ended === undefined) {
         const confirmation = this.#confirmCrash() ?? this.#confirmBlindness();
         const job = confirmation ?? (await this.#next());
         if (job === undefined) return;
         if (job !== confirmation && this.#spentS() + this.#expectedS(job) > budgetS) return;
-        await this.#do(job);
+        await this.#runWithRetry(job);
       }
     } catch (error) {
       if (!(error instanceof UserError) || error.code !== CANNOT_WRITE) throw error;
@@ -98,7 +107,7 @@ export class Night {
     }
   }
 
-  /** The best known command to reproduce each finding whose run directory still exists. */
+  /** Returns the best known command to reproduce each finding whose run directory still exists. */
   async listRepeats(): Promise<NightContext['repeats']> {
     const repeats = new Map<string, NightFinding['again']>();
     for (const { name, runs } of findingsOf(this.runs)) {
@@ -119,7 +128,10 @@ export class Night {
     return this.runs.reduce((sum, run) => sum + (this.#carriedOver.has(run) ? 0 : run.seconds), 0);
   }
 
-  /** As long as the longest of its kind tonight, or as the clients' time tells. */
+  /**
+   * Estimates a job's duration from the longest similar run so far, or from its configured
+   * duration.
+   */
   #expectedS({ cell, purpose }: Pick<Job, 'cell' | 'purpose'>): number {
     const isSimulated = cell.simulated !== undefined;
     const known = this.runs
@@ -129,7 +141,7 @@ export class Night {
   }
 
   async #next(): Promise<Job | undefined> {
-    const { log, name, simulatedSeeds, versionOf } = this.#parts;
+    const { log, name, simulatedSeeds, versionOf } = this.#options;
     const cells = this.#activeCells();
     if (cells.length === 0) return undefined;
     const urgent = this.#pendingRetry(cells) ?? (await this.#nextRepeat(cells));
@@ -153,14 +165,16 @@ export class Night {
   }
 
   #activeCells(): readonly Cell[] {
-    return this.#parts.cells.filter(({ target }) => !this.#abandoned.has(target));
+    return this.#options.cells.filter(({ target }) => !this.#abandoned.has(target));
   }
 
   #freshSeed(): string {
-    return `${this.#parts.seeds}-${this.runs.length + this.superseded.size + 1}`;
+    return `${this.#options.seeds}-${this.runs.length + this.superseded.size + 1}`;
   }
 
-  /** A crash in a self-test run fails the night only if an ordinary run with the same seed crashes too. */
+  /**
+   * A crash in a self-test run is a failure only if an ordinary run with the same seed crashes too.
+   */
   #confirmCrash(): Job | undefined {
     const last = this.runs.at(-1);
     if (last === undefined || !isStoreCrash(last)) return undefined;
@@ -170,7 +184,10 @@ export class Night {
     );
   }
 
-  /** A sound suite can miss one planted bug by chance, so the night tries more before it fails. */
+  /**
+   * A good suite can miss one planted bug by chance, so more are tried before the nightly run
+   * fails.
+   */
   #confirmBlindness(): Job | undefined {
     const real = this.runs.filter(({ seeds }) => seeds === undefined);
     const { blind } = measurePower(real, []);
@@ -189,10 +206,10 @@ export class Night {
     return searchJob(cell, last.seeds ?? last.seed, 'retry after an infrastructure error');
   }
 
-  /** Plants a bug in a combination that ran tonight. */
+  /** Plants a bug in a combination that has already run in this nightly run. */
   #nextControl(cells: readonly Cell[]): Job | undefined {
     const seed = this.#freshSeed();
-    const { log, name } = this.#parts;
+    const { log, name } = this.#options;
     const searches = this.runs.filter(({ purpose }) => purpose === 'search');
     const byCell = Map.groupBy(searches, ({ cell }) => cell);
     const has = ({ id }: Cell, isSuch: (run: PastRun) => boolean): boolean =>
@@ -213,40 +230,46 @@ export class Night {
     return { cell, seed, purpose: 'control', words, why, marks };
   }
 
-  /** What was found tonight is worth most when somebody can see it again. */
+  /**
+   * Returns the next attempt to reproduce a finding, because a finding is most useful with a
+   * reproduction.
+   */
   async #nextRepeat(cells: readonly Cell[]): Promise<Job | undefined> {
     const spentS = this.runs
       .filter(({ purpose }) => purpose === 'repeat')
       .reduce((sum, { seconds }) => sum + seconds, 0);
-    const { budgetS } = this.#parts;
+    const { budgetS } = this.#options;
     if (spentS > REPEATS_SHARE * budgetS || this.#isLastChanceToCover(cells)) return undefined;
     for (const { name: finding, runs } of findingsOf(this.runs)) {
       const cell = cells.find(({ id }) => id === runs[0]?.cell);
-      // What was simulated comes again each time.
+      // Simulated findings are deterministic and need no attempts.
       if (cell === undefined || cell.simulated !== undefined) continue;
       const next = await this.#repeats.next(finding);
       if (next === undefined) continue;
       const { name: attempt, words, isKnown } = next;
       if (isKnown && spentS > FEWER_FAULTS_SHARE * budgetS) continue;
-      const why = `whether it comes again ${attempt}`;
+      const why = `trying to reproduce the finding ${attempt}`;
       const seed = runs[0]?.seed ?? '';
       return { cell, seed, purpose: 'repeat', words, why, marks: { finding, attempt } };
     }
     return undefined;
   }
 
-  /** Whether the combinations that have not run tonight fit the budget now, but not after one more run. */
+  /**
+   * Returns true if the combinations that have not run yet fit the budget now, but not after one
+   * more run.
+   */
   #isLastChanceToCover(cells: readonly Cell[]): boolean {
     const ran = new Set(this.runs.map(({ cell }) => cell));
     const waiting = cells.filter(({ id }) => !ran.has(id));
     const times = waiting.map((cell) => this.#expectedS({ cell, purpose: 'search' }));
-    const spareS = this.#parts.budgetS - this.#spentS() - times.reduce((sum, s) => sum + s, 0);
+    const spareS = this.#options.budgetS - this.#spentS() - times.reduce((sum, s) => sum + s, 0);
     return spareS >= 0 && spareS < Math.max(0, ...times);
   }
 
   /** Runs a job, and retries it once if it could not test the store. */
-  async #do(job: Job): Promise<void> {
-    const { say, signal } = this.#parts;
+  async #runWithRetry(job: Job): Promise<void> {
+    const { say, signal } = this.#options;
     say(`${job.cell.id}   ${job.why}\n`);
     const first = await this.#attempt(job, { isLast: false });
     if (first === undefined || hasTested(first.exit)) return;
@@ -255,13 +278,13 @@ export class Night {
     const second = await this.#attempt(job, { isLast: true });
     if (second?.abandoned === undefined) return;
     this.#abandoned.add(second.abandoned);
-    say(`  giving up ${second.abandoned}: ${second.sentence ?? 'the run reported no error'}\n`);
+    say(`  abandoning ${second.abandoned}: ${second.sentence ?? 'the run reported no error'}\n`);
   }
 
-  /** @returns the line of the log; undefined if a signal ended the run before it had a result */
+  /** @returns the log entry; undefined if a signal ended the run before it had a result */
   async #attempt(job: Job, { isLast }: { readonly isLast: boolean }): Promise<PastRun | undefined> {
     const { cell, seed, purpose, marks } = job;
-    const { log, name, versionOf, buildOf, say, runJob, signal } = this.#parts;
+    const { log, name, versionOf, buildOf, say, runJob, signal } = this.#options;
     const { facts, seconds, writeError } = await runJob(job, signal);
     const { exit, finding, excused, directory } = facts;
     // An interrupted run that has found a violation or a crash still counts.

@@ -7,7 +7,8 @@ import { joinNights } from './join-nights.ts';
 import { readShard } from './read-shard.ts';
 
 /**
- * A merge takes one suite. It must not hide a failure of another suite that no merge has reported.
+ * Rejects a merge that would hide the unreported failure of another suite. A merge covers only one
+ * suite.
  *
  * @throws UserError (`usage`, GONG-E561)
  */
@@ -31,8 +32,8 @@ export function refuseFailedSuites(
     if (exit === EXIT.pass) continue;
     throw usageError({
       code: 'GONG-E561',
-      what: `the directories also hold the suite ${suite}, which has exit code ${exit} and was not merged`,
-      why: `a merge takes one suite, and the result of ${[...chosen].join(', ')} would hide that failure`,
+      what: `the directories also contain the suite ${suite}, which has exit code ${exit} and was not merged`,
+      why: `a merge covers one suite, and the result of ${[...chosen].join(', ')} would hide that failure`,
       fix: `merge each suite separately, with ${[suite, ...chosen].map((name) => `--suite ${quoted(name)}`).join(' and then ')}`,
     });
   }

@@ -34,7 +34,7 @@ const exitOr = (usual: number) =>
     { weight: 1, arbitrary: fc.constantFrom(0, 1, 2, 3, 5, 6, 64, 70, 75) },
   );
 
-/** What happens to one run. After a signal or a kill, the command is started again. */
+/** The outcome of one run. After a signal or a kill, the command is started again. */
 const step = fc.record({
   search: exitOr(0),
   control: exitOr(1),
@@ -46,13 +46,13 @@ const step = fc.record({
 });
 const machine = fc.record({
   steps: fc.array(step, { maxLength: 10 }),
-  /** How often the command is started at most. */
+  /** The maximum number of times that the command is started. */
   starts: fc.constantFrom(1, 2, 10, 10),
   isUploaded: fc.constantFrom(true, true, true, true, true, false),
 });
 type Machine = typeof machine extends fc.Arbitrary<infer Value> ? Value : never;
 
-/** A run that had a result, as the runner saw it. */
+/** A run that returned a result to the scheduler. */
 interface Ran {
   readonly job: Job;
   readonly exit: number | null;
@@ -66,7 +66,10 @@ beforeAll(() => {
 
 class Killed extends Error {}
 
-/** The exit codes that rule 1 demands for these runs, each with its combination if it has one. */
+/**
+ * Returns the exit codes that the oracle requires for these runs, each with its combination if it
+ * has one.
+ */
 function demandedBy(ran: readonly Ran[]): readonly { exit: number; cell?: string }[] {
   const searches = ran.filter(({ job }) => job.purpose === 'search');
   const failures = searches.flatMap(({ job, exit }, i) => {
@@ -91,7 +94,9 @@ function worstOf(exits: readonly number[]): number {
   return ORDER.find((code) => exits.includes(code)) ?? 0;
 }
 
-/** Runs one shard through its interruptions, and checks each report. @returns its runs and exit code */
+/**
+ * Runs one shard through its interruptions, checks each report, and returns its runs and exit code.
+ */
 async function runMachine(
   { steps, starts }: Machine,
   shard: Shard,
@@ -168,7 +173,7 @@ function checkReports({ folder, result }: SavedNight, exit: number, ran: readonl
   expect(find(page, /<li>((?:exit|excused:) .*?)<\/li>/g)).toEqual(lines);
   expect(find(outcomeSuite, /(?:message="|<skipped>)([^"<]*)/g)).toEqual(lines);
   expect(/<(failure|error) /.test(junit)).toBe(exit !== 0);
-  expect(exit !== 0 && (markdown + page).includes('Green')).toBe(false);
+  expect(exit !== 0 && (markdown + page).includes('Passed')).toBe(false);
   for (const { cell } of demandedBy(ran)) {
     if (cell === undefined) continue;
     expect(junit).toMatch(new RegExp(`<testcase name="${cell}"[^>]*[^/]>\\s*<(failure|error) `));
@@ -211,7 +216,7 @@ test('nightly and merge exit with the worst run, and all report formats list the
 test.each([
   [[0, 0, 1], 0],
   [[0, 0, 0], 5],
-])('self-test runs that exit with %j end a night with %i', async (controls, exit) => {
+])('self-test runs that exit with %j make the nightly run exit with %i', async (controls, exit) => {
   const usual = { search: 0, control: 0, isExcused: false, event: 'none' } as const;
   const steps = [usual, ...controls.map((control) => ({ ...usual, control }))];
   using project = new ScratchProject();

@@ -1,14 +1,17 @@
 import type { MergeMark } from './night-log.ts';
 import type { ShardNight } from './read-shard.ts';
 
-/** The shards of one night start within this time: half the period of a daily schedule. */
+/**
+ * The shards of one nightly run start within this time, which is half the period of a daily
+ * schedule.
+ */
 const SAME_NIGHT_MS = 12 * 3600 * 1000;
 
 /**
- * Why a shard does not belong to the night of the later shards; undefined if it does. A night whose own
- * directory the user named is never outdated.
+ * Explains why a shard is older than the other shards, or returns undefined if it is current. A
+ * nightly run whose own directory the user passed is never outdated.
  *
- * @param merges - from the logs of all machines, and of the destination
+ * @param merges - the merge marks in the logs of all machines and of the destination
  */
 export function explainOutdated(
   shard: ShardNight,
@@ -42,9 +45,9 @@ function listChangedTargets(a: ShardNight, b: ShardNight): readonly string[] {
 }
 
 /**
- * Whether a shard's latest night is left over from an earlier round, because the shard did not start
- * this time. It ended before another shard began, and that shard either began much later or has
- * recently run more nights.
+ * Returns true if a shard did not start this time, so that its latest result is from an earlier
+ * round. Such a shard ended before another began, and that other shard either began much later or
+ * has recently run more often.
  */
 function isLeftOver(shard: ShardNight, all: readonly ShardNight[]): boolean {
   return all.some((other) => {

@@ -9,14 +9,15 @@ import { measurePower } from './night-power.ts';
 import type { NightFinding, NightResult } from './result.ts';
 import { describeCrashes, describePower, describePrograms } from './text.ts';
 
-/** Earlier nights in the trend. */
+/** The number of earlier nightly runs in the trend table. */
 const NIGHTS_SHOWN = 60;
 const RUNS_SHOWN = 20;
 
 /**
- * The night as a page: what it found, with links to the reports of its runs, and how nights went before.
+ * Renders a nightly run as HTML: its findings with links to run reports, and the trend of earlier
+ * runs.
  *
- * @param folder - where the page will be
+ * @param folder - the directory of the page, which links are relative to
  */
 export function nightPage(result: NightResult, log: NightLog, folder: string): string {
   const { suite, startedAt, exit, findings, cells, problems } = result;
@@ -33,12 +34,12 @@ export function nightPage(result: NightResult, log: NightLog, folder: string): s
         ${styleElement()}
       </head>
       <body>
-        <h1>${title}: ${findings.length === 0 ? 'nothing found' : `${findings.length} found`}</h1>
+        <h1>${title}: ${findings.length === 0 ? 'nothing found' : `${plural(findings.length, 'finding')}`}</h1>
         <p>Exit ${exit}, ${meaningOfExit(exit)}. ${describePower(result)}</p>
         ${outcomeHtml(result)} ${findings.map((finding) => findingPart(finding, folder))}
         ${list('Crashes in self-test runs', describeCrashes(result))} ${list('Not run', problems)}
         ${list('Systems tested', describePrograms(result))}
-        <h2>Earlier nights</h2>
+        <h2>Earlier nightly runs</h2>
         ${trend(log, result)}
         <h2>Combinations</h2>
         <table>
@@ -70,7 +71,7 @@ function findingPart({ name, sentence, again, runs }: NightFinding, folder: stri
       again === null
         ? ''
         : html`<p>
-            Run again ${again.how}, it failed in ${again.failed} of ${again.runs} runs:
+            Reproduced in ${again.failed} of ${again.runs} runs ${again.how}:
             <code>${again.command}</code>
           </p>`
     }
@@ -98,7 +99,7 @@ function list(title: string, lines: readonly string[]): Html {
     </ul>`;
 }
 
-/** The newest night first. */
+/** Renders the table of earlier nightly runs, newest first. */
 function trend({ runs, marks }: NightLog, { suite, night: current }: NightResult): Html {
   const nights = [
     ...new Set(
@@ -127,10 +128,10 @@ function trend({ runs, marks }: NightLog, { suite, night: current }: NightResult
     });
   return html`<table>
     <tr>
-      <th>night</th>
+      <th>nightly run</th>
       <th class="number">runs</th>
-      <th>found</th>
-      <th class="number">planted bugs found</th>
+      <th>findings</th>
+      <th class="number">planted bugs detected</th>
     </tr>
     ${rows}
   </table>`;

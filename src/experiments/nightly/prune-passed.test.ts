@@ -7,7 +7,7 @@ import { sampleRun } from '../../report/testing/sample-run.ts';
 import { ScratchProject } from '../../dev/testing/scratch-project.ts';
 import { shrinkPassed } from './prune-passed.ts';
 
-test('a run that passed loses its history, and lists still say how it ended', async () => {
+test('pruning a passed run deletes its history but keeps its outcome for listings', async () => {
   const directory = mkdtempSync(path.join(tmpdir(), 'gong-shrink-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const outcome = { type: 'outcome', exit: 0, expectations: null };
@@ -23,7 +23,7 @@ test('a run that passed loses its history, and lists still say how it ended', as
   expect(await readListed(directory)).toMatchObject({ exit: 0, meaning: 'pass' });
 });
 
-test('gong report says that the history was removed, and leaves the reports as they are', async () => {
+test('gong report notes that the history was removed and leaves the reports unchanged', async () => {
   using run = await sampleRun({ isStale: false });
   using project = new ScratchProject();
   const { root } = run.paths;

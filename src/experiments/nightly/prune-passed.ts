@@ -3,13 +3,14 @@ import { runPaths } from '../../results/paths.ts';
 import { writeWhole } from '../../results/whole-file.ts';
 
 /**
- * Of a run that passed only its figures, its verdict and how it ended are of use later: all else is most of its size.
+ * Deletes the large files of a passed run. Only its statistics, verdict and outcome are needed
+ * later.
  *
  * @throws UserError (`infrastructure`, GONG-E041)
  */
 export async function shrinkPassed(directory: string): Promise<void> {
   const { history, cluster, opsCsv, staleCsv, report, logsDir, archiveDir } = runPaths(directory);
-  // Lists read from the last line how a run ended.
+  // Run listings read the outcome from the last line of the cluster log.
   const outcome = (await readFile(cluster, 'utf8')).trimEnd().split('\n').at(-1) ?? '';
   await writeWhole(cluster, `${outcome}\n`);
   const large = [history, opsCsv, staleCsv, report, logsDir, archiveDir];

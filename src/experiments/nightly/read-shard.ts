@@ -10,27 +10,29 @@ import { hasTested } from './has-tested.ts';
 import { decideNight, infrastructureReason, listAbandoned, withReasons } from './night-outcome.ts';
 import { type ShardResult, summarizeNight, withWorstRun } from './result.ts';
 
-/** The night of one machine, ready to be merged. */
+/** The nightly run of one machine, ready to be merged. */
 export interface ShardNight {
-  /** The directory of the night. */
   readonly folder: string;
   /** An incomplete shard does not know the combinations of the suite, and lists none. */
   readonly result: ShardResult;
-  /** The time of its last line in the log. */
+  /** The time of the shard's last log line. */
   readonly endedAt: string;
-  /** The start times of earlier nights of this shard that this night does not retry or continue. */
+  /**
+   * The start times of this shard's earlier nightly runs, except those that this one retries or
+   * continues.
+   */
   readonly earlierStarts: readonly string[];
   /** The digest of each target, as of its last run. */
   readonly builds: ReadonlyMap<string, string>;
   readonly isNamed: boolean;
 }
 
-/** `night.json`. Earlier versions wrote no reasons. */
+/** The contents of `night.json`. Earlier versions wrote no reasons. */
 type StoredResult = Omit<ShardResult, 'reasons' | 'excused'> &
   Partial<Pick<ShardResult, 'reasons' | 'excused'>>;
 
 /**
- * Reads a night from its report, or from the log if the night was killed before it wrote one.
+ * Reads a nightly run from its report, or from the log if it was killed before writing a report.
  *
  * @throws UserError (`usage`, GONG-E411) if neither is readable
  */
@@ -49,7 +51,7 @@ export function readShard(source: NightSource & { readonly night: string }): Sha
   } else if (begin !== undefined && isNightName(night)) {
     result = rebuild(begin, runs);
   } else {
-    throw noNight(folder, typeof stored === 'string' ? stored : 'its name is not that of a night');
+    throw noNight(folder, typeof stored === 'string' ? stored : 'its name is not that of a nightly run');
   }
   const closed = new Set([
     ...lines.flatMap((line) => (line.type === 'merged' ? line.shards : [])),
@@ -76,19 +78,19 @@ export function readShard(source: NightSource & { readonly night: string }): Sha
 export function noNight(directory: string, why: string): UserError {
   return usageError({
     code: 'GONG-E411',
-    what: `${directory} has no night that can be merged`,
+    what: `${directory} contains no nightly run that can be merged`,
     why,
-    fix: 'name the results directories of gong nightly --shard, or a directory that contains them',
+    fix: 'pass the results directories of gong nightly --shard, or a directory that contains them',
   });
 }
 
-/** @returns the result, or why it cannot be used */
+/** @returns the result, or the reason why it cannot be used */
 function readStored(file: string): StoredResult | string {
   try {
     const result = JSON.parse(readFileSync(file, 'utf8')) as Partial<StoredResult> | null;
-    return isShard(result) ? result : `${file} is of a version that could not be merged`;
+    return isShard(result) ? result : `${file} has an unsupported format`;
   } catch (error) {
-    return `${file}: ${error instanceof Error ? error.message : String(error)}`;
+    return `${file}: ${errorMessage(error)}`;
   }
 }
 
@@ -109,7 +111,10 @@ function isNightName(night: string): boolean {
   return /^\d{8}T\d{6}Z-/.test(night) && path.basename(night) === night;
 }
 
-/** A night that was interrupted, resumed and then killed has a report that lacks its later runs. */
+/**
+ * A nightly run that was interrupted, resumed and then killed has a report that lacks its later
+ * runs.
+ */
 function isCurrent(
   { cells, supersededRuns = 0 }: StoredResult,
   runs: readonly PastRun[],
@@ -140,7 +145,10 @@ function rebuild(mark: NightMark, runs: readonly PastRun[]): ShardResult {
   return { ...result, problems, combinations: [] };
 }
 
-/** Earlier versions judged only the last run of each combination, so the log decides again. */
+/**
+ * Re-evaluates results of earlier versions from the log, because they considered only the last run
+ * of each combination.
+ */
 function withOutcome(stored: StoredResult, runs: readonly PastRun[]): ShardResult {
   const { reasons, excused = [], blind, cells } = stored;
   const decided =
@@ -155,18 +163,18 @@ function withOutcome(stored: StoredResult, runs: readonly PastRun[]): ShardResul
       : { exit: stored.exit, reasons, excused };
   const exit = exitOfProcess(stored.exit);
   const isExplained = decided.reasons.some((reason) => reason.exit === exit);
-  const recorded = { exit, subject: null, text: 'the night ended with this exit code' };
+  const recorded = { exit, subject: null, text: 'the nightly run ended with this exit code' };
   const outcome = withReasons(decided, isExplained ? [] : [recorded]);
   return { ...stored, ...outcome, cells: cells.map((cell) => withWorstRun(cell, outcome)) };
 }
 
-/** Findings have their own runs, which give their reasons. */
+/** Findings are skipped here, because their own runs provide the reasons. */
 function reasonOfCell({ cell, runs, exit, why }: ShardResult['cells'][number]): readonly Reason[] {
   if (runs === 0 || exit === EXIT.violation || exit === EXIT.nodeCrashed) return [];
   return [{ exit: exitOfProcess(exit), subject: cell, text: why ?? '' }];
 }
 
-/** Earlier versions gave a target up after two attempts at one job, and did not log that. */
+/** Earlier versions abandoned a target after two attempts at one job, and did not log that. */
 function markAbandoned(runs: readonly PastRun[]): readonly PastRun[] {
   return runs.map((run, i) => {
     const before = runs[i - 1];

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { NightLog } from './night-log.ts';
 import { keepFlag, removeOld } from './remove-old.ts';
 
-test('only runs of old nights of this suite are removed', async () => {
+test('--keep deletes only old results of the same suite', async () => {
   const resultsDir = mkdtempSync(path.join(tmpdir(), 'gong-keep-'));
   onTestFinished(() => rmSync(resultsDir, { recursive: true }));
   const log = new NightLog(path.join(resultsDir, 'log.jsonl'));
@@ -32,7 +32,7 @@ test('only runs of old nights of this suite are removed', async () => {
 });
 
 test.each(['', '.', '..', '../..', 'latest'])(
-  'a damaged log that names "%s" removes nothing',
+  'a corrupt log that names the directory "%s" deletes nothing',
   async (name) => {
     const place = mkdtempSync(path.join(tmpdir(), 'gong-keep-'));
     onTestFinished(() => rmSync(place, { recursive: true }));
@@ -49,6 +49,6 @@ test.each(['', '.', '..', '../..', 'latest'])(
   },
 );
 
-test.each(['30', '0d', 'soon', '30h'])('--keep %s is refused', (text) => {
+test.each(['30', '0d', 'soon', '30h'])('--keep %s is rejected', (text) => {
   expect(() => keepFlag(text)).toThrow(expect.objectContaining({ code: 'GONG-E062' }));
 });

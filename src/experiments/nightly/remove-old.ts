@@ -5,24 +5,26 @@ import { SIM_SUITE } from '../../results/run-dir.ts';
 import { usageError } from '../../lib/failure-message.ts';
 
 const DAY_MS = 24 * 3600 * 1000;
-/** How directories of runs and of nights begin: nothing else is ever removed. */
+/** The name pattern of run directories. Nothing else is ever deleted. */
 const NAME = /^\d{8}T\d{6}Z-[\w.-]+$/;
 
-/** `30d`. @returns milliseconds. @throws UserError (`usage`, GONG-E062) */
+/**
+ * Parses a retention time such as `30d` into milliseconds. @throws UserError (`usage`, GONG-E062)
+ */
 export function keepFlag(text: string): number {
   const days = Number(/^(\d+)d$/.exec(text)?.[1]);
   if (days > 0) return days * DAY_MS;
   throw usageError({
     code: 'GONG-E062',
-    what: `--keep ${text} is no number of days`,
-    why: '--keep takes how long directories of runs stay',
+    what: `invalid --keep ${text}`,
+    why: '--keep expects the number of days to keep run directories',
     fix: 'for example --keep 30d',
   });
 }
 
 /**
- * Removes what nights of a suite left longer ago. Only directories that its log names, in the results directory; the log
- * itself stays, since later nights plan from it.
+ * Deletes the old results of a suite. Only directories that are named in the log and lie in the
+ * results directory are deleted. The log is kept, because later runs plan from it.
  */
 export async function removeOld(
   { runs, marks }: NightLog,
@@ -36,7 +38,7 @@ export async function removeOld(
   const simulated = old.filter(({ seeds }) => seeds !== undefined);
   const places = [
     { folder: suite, found: old.map(({ directory = '' }) => path.basename(directory)) },
-    // Where the simulator leaves what it found.
+    // The simulator stores its failures in a separate directory.
     { folder: SIM_SUITE, found: simulated.map(({ directory = '' }) => path.basename(directory)) },
     { folder: 'nights', found: [...names, ...nights.flatMap((mark) => mark.shardNight ?? [])] },
   ];

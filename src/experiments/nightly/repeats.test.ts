@@ -10,14 +10,14 @@ function next(tried: Readonly<Record<string, Tried>>, count = 3, inForce = [2]) 
   return nextAttempt({ count, inForce }, new Map(Object.entries(tried)));
 }
 
-test('the simplest way is tried until it has failed three times', () => {
+test('the attempt without faults is repeated until it has failed three times', () => {
   expect(next({})).toMatchObject({ type: 'try', attempt: { name: NONE, faults: [] } });
   expect(next({ [NONE]: { runs: 5, failed: 2 } })).toMatchObject({ attempt: { name: NONE } });
   const known = { type: 'known', attempt: { name: NONE } };
   expect(next({ [NONE]: { runs: 6, failed: 3 } })).toMatchObject(known);
 });
 
-test('a way that can no longer fail in three of ten runs is given up for the next', () => {
+test('an attempt that can no longer fail in three of ten runs is dropped for the next', () => {
   expect(next({ [NONE]: { runs: 7, failed: 0 } })).toMatchObject({ attempt: { name: NONE } });
   expect(next({ [NONE]: USELESS })).toMatchObject({ attempt: { faults: [2] } });
   const one = 'with fault 2 of its 3';
@@ -26,7 +26,7 @@ test('a way that can no longer fail in three of ten runs is given up for the nex
   expect(next(tried)).toEqual({ type: 'unknown' });
 });
 
-test('a schedule loses every fault that it can do without', () => {
+test('minimization removes every fault that the violation does not need', () => {
   const needed = new Set([2, 5]);
   const tried: Record<string, Tried> = {};
   let step = next(tried, 6, [5]);
@@ -38,11 +38,11 @@ test('a schedule loses every fault that it can do without', () => {
   expect(step).toMatchObject({ type: 'known', attempt: { faults: [2, 5] } });
 });
 
-test('a run without faults has one way', () => {
+test('a run without faults has only one reproduction attempt', () => {
   expect(next({ [NONE]: USELESS }, 0, [])).toEqual({ type: 'unknown' });
 });
 
-test('what is told is the smallest way that works, or else the one that failed most often', () => {
+test('the reported attempt is the smallest that works, or else the one that failed most often', () => {
   const best = (tried: Readonly<Record<string, Tried>>) =>
     bestAttempt({ count: 3, inForce: [2] }, new Map(Object.entries(tried))).attempt.name;
   expect(best({ [NONE]: { runs: 4, failed: 1 }, [ALL]: { runs: 2, failed: 1 } })).toBe(ALL);

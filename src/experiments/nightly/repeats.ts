@@ -1,6 +1,8 @@
-/** A way to see a violation again: with some of the faults that its run had, numbered from 1. */
+/**
+ * An attempt to reproduce a violation with a subset of its run's faults, which are numbered from 1.
+ */
 export interface Attempt {
-  /** The same in every night: `with faults 1, 4 of its 5`. */
+  /** The key of the attempt in the log, such as `with faults 1, 4 of its 5`. */
   readonly name: string;
   readonly faults: readonly number[];
 }
@@ -8,32 +10,32 @@ export interface Attempt {
 /** The faults of the run that failed. */
 export interface FaultsKnown {
   readonly count: number;
-  /** Those that held when the store did wrong. */
+  /** The faults that were active at the time of the violation. */
   readonly inForce: readonly number[];
 }
 
-/** How often an attempt was made, and how often it failed as it was to. */
+/** How often an attempt ran, and how often it reproduced the failure. */
 export interface Tried {
   readonly runs: number;
   readonly failed: number;
 }
 
 const RUNS_MAX = 10;
-/** So often of these runs it must fail to be of use to somebody. */
+/** An attempt must reproduce the failure this often, within `RUNS_MAX` runs, to be useful. */
 const FAILURES_WANTED = 3;
 
 export type NextAttempt =
-  /** @property known - a way that works already, with more faults */
+  /** `known` is an attempt with more faults that already works. */
   | { readonly type: 'try'; readonly attempt: Attempt; readonly known: Attempt | undefined }
-  /** None has fewer faults and works as well. */
+  /** No attempt with fewer faults works. */
   | { readonly type: 'known'; readonly attempt: Attempt }
   | { readonly type: 'unknown' };
 
 /**
- * What to try next to see a violation again: without faults, with those in force, with all; the first that fails often
- * enough then loses one fault after the other, as long as it still fails.
+ * Chooses the next attempt to reproduce a violation: without faults, then with the active faults,
+ * then with all. The first attempt that works is minimized by removing one fault at a time.
  *
- * @param tried - by the attempts' names
+ * @param tried - the results so far, by attempt name
  */
 export function nextAttempt(faults: FaultsKnown, tried: ReadonlyMap<string, Tried>): NextAttempt {
   let known: Attempt | undefined;
@@ -59,8 +61,8 @@ export function nextAttempt(faults: FaultsKnown, tried: ReadonlyMap<string, Trie
 }
 
 /**
- * What to tell people: the attempt with the fewest faults that works; else the one that failed in the largest share of its
- * runs; else the one with all faults.
+ * Returns the attempt to report: the working attempt with the fewest faults, otherwise the one with
+ * the highest failure rate, otherwise the one with all faults.
  */
 export function bestAttempt(
   faults: FaultsKnown,
@@ -83,7 +85,7 @@ export function bestAttempt(
   return { attempt: best, tried: triedOf(best) };
 }
 
-/** Each once, from the simplest on. */
+/** Returns the distinct initial attempts, simplest first. */
 function firstAttempts(faults: FaultsKnown): readonly Attempt[] {
   const all = [[], faults.inForce, allOf(faults)].map((some) => attemptWith(some, faults));
   return [...new Map(all.map((attempt) => [attempt.name, attempt])).values()];
@@ -103,7 +105,7 @@ function attemptWith(some: readonly number[], { count }: FaultsKnown): Attempt {
   return { name, faults: some };
 }
 
-/** An attempt is given up as soon as it can no longer fail often enough. */
+/** An attempt is useless as soon as it can no longer reach the required number of failures. */
 function stateOf(
   { name }: Attempt,
   tried: ReadonlyMap<string, Tried>,

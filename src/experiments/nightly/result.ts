@@ -5,7 +5,7 @@ import type { Reason, SetOutcome } from '../outcome/outcome.ts';
 import { decideNight, listAbandoned } from './night-outcome.ts';
 import { measurePower, type NightPower } from './night-power.ts';
 
-/** What `gong nightly --json` prints, and `night.json` holds. */
+/** The output of `gong nightly --json` and the contents of `night.json`. */
 export interface NightResult extends SetOutcome, NightPower {
   readonly schema: 1;
   readonly night: string;
@@ -14,46 +14,53 @@ export interface NightResult extends SetOutcome, NightPower {
   readonly seconds: number;
   readonly findings: readonly NightFinding[];
   readonly cells: readonly NightCell[];
-  /** Combinations that cannot be run, and targets of which nothing more was run: a sentence each. */
+  /** Descriptions of skipped combinations and abandoned targets. */
   readonly problems: readonly string[];
-  /** Which part of the suite this is; missing in results of earlier versions, as is what follows. */
+  /** Results of earlier versions lack this field and the following ones. */
   readonly shard?: Shard;
-  /** All of the suite, those of other shards as well. */
+  /** All combinations of the suite, including those of other shards. */
   readonly combinations?: readonly string[];
   readonly simulated?: readonly SimulatedRun[];
-  /** Search runs that passed before the night was resumed with a changed target, and do not count. */
+  /**
+   * The number of passed search runs that no longer count, because the target changed before a
+   * resume.
+   */
   readonly supersededRuns?: number;
   /** The version of each system that was tested. */
   readonly programs?: readonly TargetProgram[];
 }
 
-/** From 1. */
+/** One part of a suite. The index starts at 1. */
 export interface Shard {
   readonly index: number;
   readonly count: number;
 }
 
-/** The same, byte for byte, on every machine that ran these seeds. */
+/**
+ * The result of a simulated run, which is byte-identical on every machine that runs the same seeds.
+ */
 export interface SimulatedRun {
   readonly cell: string;
   readonly seeds: string;
   readonly exit: number | null;
-  /** Of all that happened. */
+  /** A hash of all simulated events. */
   readonly digest: string | null;
   readonly finding: string | null;
-  /** The command that shows it again. */
+  /** The command that reproduces the finding. */
   readonly again: string | null;
 }
 
 export interface NightFinding {
   readonly name: string;
-  /** What the store did wrong, in the first run that saw it. */
+  /** The explanation of the finding, from the first run that had it. */
   readonly sentence: string | null;
   readonly runs: readonly PastRun[];
-  /** The command that showed it again most often; null when nothing of its run is left. */
+  /**
+   * The command that reproduces the finding most reliably; null if its run directory was deleted.
+   */
   readonly again: {
     readonly command: string;
-    /** `without faults`. */
+    /** The name of the attempt, such as `without faults`. */
     readonly how: string;
     readonly failed: number;
     readonly runs: number;
@@ -62,16 +69,16 @@ export interface NightFinding {
 
 export interface NightCell {
   readonly cell: string;
-  /** Of this night's search. */
+  /** The number of search runs in this nightly run. */
   readonly runs: number;
-  /** Of its worst run; null when there was none tonight. */
+  /** The exit code of the combination's worst run; null if it did not run. */
   readonly exit: number | null;
-  /** Why that run did not pass; null if it did, or if a finding explains it. */
+  /** The reason why the worst run did not pass; null if it passed or a finding explains it. */
   readonly why: string | null;
   readonly lastAt: string | null;
 }
 
-/** The facts of a night that its log does not record. */
+/** The facts of a nightly run that its log does not record. */
 export interface NightContext {
   readonly mark: Pick<NightMark, 'night' | 'suite' | 'at'>;
   readonly shard: Shard;
@@ -80,9 +87,9 @@ export interface NightContext {
   readonly combinations: readonly string[];
   /** Combinations that cannot be run, each with the cause. */
   readonly leftOut: readonly string[];
-  /** Why the night ended before its budget was spent. */
+  /** The reasons why the nightly run stopped before its budget was spent. */
   readonly problems: readonly Reason[];
-  /** By the name of the finding. */
+  /** The reproduction command of each finding, by name. */
   readonly repeats: ReadonlyMap<string, NightFinding['again']>;
   /** Runs in the log that do not count, because their target or settings have changed since. */
   readonly superseded?: ReadonlySet<PastRun>;
@@ -92,7 +99,7 @@ export interface NightContext {
 export type ShardResult = NightResult &
   Required<Pick<NightResult, 'shard' | 'combinations' | 'simulated'>>;
 
-/** Derives the result of a night from its log. */
+/** Derives the result of a nightly run from its log. */
 export function summarizeNight(
   log: Pick<NightLog, 'runs' | 'marks'>,
   context: NightContext,
@@ -125,7 +132,7 @@ export function summarizeNight(
     seconds: Math.round(runs.reduce((sum, { seconds }) => sum + seconds, 0)),
     findings: listFindings(runs, repeats),
     ...power,
-    // A resumed night may have run combinations that the suite no longer has.
+    // A resumed nightly run may include combinations that the suite no longer has.
     cells: [...new Set([...cells, ...searches.map(({ cell }) => cell)])].map((cell) => {
       const own = searches.filter((run) => run.cell === cell);
       const lastAt = (own.at(-1) ?? lastRuns.get(cell))?.at ?? null;
@@ -154,7 +161,7 @@ export function distinctPrograms(all: readonly TargetProgram[]): readonly Target
   return [...new Map(listed.map((program) => [JSON.stringify(program), program])).values()];
 }
 
-/** Sets `exit` and `why` of a combination from the reasons of its night. */
+/** Sets `exit` and `why` of a combination from the reasons of the nightly run. */
 export function withWorstRun(cell: NightCell, { reasons }: SetOutcome): NightCell {
   const worst = reasons.find(({ subject }) => subject === cell.cell);
   if (worst === undefined) return { ...cell, exit: cell.runs === 0 ? null : EXIT.pass, why: null };
@@ -163,7 +170,10 @@ export function withWorstRun(cell: NightCell, { reasons }: SetOutcome): NightCel
   return { ...cell, exit, why: isFinding || text === '' ? null : text };
 }
 
-/** In the order of the suite, so that it does not tell in which order they ran. */
+/**
+ * Lists the simulated runs in suite order, so that the output does not depend on the execution
+ * order.
+ */
 function simulatedRuns(
   searches: readonly PastRun[],
   combinations: readonly string[],

@@ -25,7 +25,7 @@ afterEach(() => {
   vi.unstubAllEnvs();
 });
 
-/** Runs a night of two runs, a minute after the previous night. */
+/** Runs a suite with a budget of two runs, one minute after the previous call. */
 function runNight(
   resultsDir: string,
   { name = 's', index = 1, count = 2, version = 'v', isInterrupted = false, facts = pass },
@@ -85,7 +85,7 @@ test('a shard that was merged is outdated once another shard runs again', async 
   }
 });
 
-test('shards that tested different versions of a target are not one night', async () => {
+test('a shard that tested an older version of a target is outdated', async () => {
   using project = new ScratchProject();
   const { run, merge } = machines(project);
   await run(1);
@@ -99,7 +99,7 @@ test.each([
   ['new', 0, 2, 0],
   ['new', 3, 2, 3],
 ])(
-  'a night resumed with version %s after exit %i does %i runs and exits with %i',
+  'a nightly run resumed with version %s after exit %i performs %i runs and exits with %i',
   async (version, before, runs, exit) => {
     using project = new ScratchProject();
     const first = (job: Job) => (job.purpose === 'search' ? { exit: before } : pass(job));
@@ -114,7 +114,7 @@ test.each([
   },
 );
 
-test('the version of a combination follows its options and the files that they name', async () => {
+test('the version of a combination changes with its options and the files that they name', async () => {
   using project = new ScratchProject();
   const expectations = path.join(project.root, 'known.json');
   const versionWith = async (text: string, more: Record<string, string> = {}) => {

@@ -92,7 +92,7 @@ async function findGoPanic(logFile: string): Promise<string | undefined> {
     }
     return undefined;
   } catch {
-    // Without the log, the last lines still name the finding.
+    // Without the log, the finding is named after the node's last lines.
     return undefined;
   } finally {
     input.destroy();

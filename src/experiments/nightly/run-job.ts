@@ -10,15 +10,15 @@ import { hasTested } from './has-tested.ts';
 import { readCrash, readSearchFacts, type RunFacts, sentenceField } from './run-facts.ts';
 import { simulatedMarks } from './simulated-runs.ts';
 
-/** The disk is full, for example: every further run would fail. */
+/** The error code of a failed write, such as on a full disk. Every further run would fail too. */
 export const CANNOT_WRITE = 'GONG-E041';
 
-/** One run that a night schedules. */
+/** One scheduled run of a nightly suite. */
 export interface Job {
   readonly cell: Cell;
   readonly seed: string;
   readonly purpose: PastRun['purpose'];
-  /** Arguments of `gong run` or `gong sim`, without the results directory. */
+  /** The arguments of `gong run` or `gong sim`, without the results directory. */
   readonly words: readonly string[];
   readonly why: string;
   readonly marks?: Pick<PastRun, 'finding' | 'attempt' | 'plantedBug' | 'plantedIn'>;
@@ -27,14 +27,16 @@ export interface Job {
 export interface JobResult {
   readonly facts: RunFacts;
   readonly seconds: number;
-  /** The run could not write its results. */
+  /** The error message if the run could not write its results. */
   readonly writeError?: string | undefined;
 }
 
 /** Executes a job. The signal interrupts the run, which still reports its result. */
 export type RunJob = (job: Job, signal: AbortSignal) => Promise<JobResult>;
 
-/** Executes each job in a child process. Only search runs and crashes of the store keep their directories. */
+/**
+ * Executes each job in a child process. Only search runs and store crashes keep their directories.
+ */
 export function childRunner(where: {
   readonly resultsDir: string;
   readonly suite: string;
@@ -51,7 +53,7 @@ export function childRunner(where: {
   };
 }
 
-/** Copies the directory that a result names out of its temporary place. */
+/** Copies a result's run directory from its temporary location into `folder`. */
 async function keepDirectory(result: JobResult, folder: string): Promise<JobResult> {
   const { directory: from, ...facts } = result.facts;
   if (from === undefined) return result;
@@ -70,19 +72,19 @@ async function runIn(
   signal: AbortSignal,
 ): Promise<JobResult> {
   const { cell, seed, purpose, words } = job;
-  const args = [...words, '--results-dir', resultsDir];
+  const childArgs = [...words, '--results-dir', resultsDir];
   if (cell.simulated !== undefined) {
-    const run = await runChild<HuntJson>(['sim', ...args], signal);
+    const run = await runChild<HuntJson>(['sim', ...childArgs], signal);
     return toResult(run, { ...exitFacts(run), ...simulatedMarks(job, run) });
   }
-  if (!words.includes('--seed')) args.push('--seed', seed);
+  if (!words.includes('--seed')) childArgs.push('--seed', seed);
   if (purpose === 'search') {
-    const run = await runChild(['run', ...args, '--suite', suite], signal);
+    const run = await runChild(['run', ...childArgs, '--suite', suite], signal);
     return toResult(run, await readSearchFacts(cell, run));
   }
   // With known failures, the first violation need not be the one that the run looks for.
-  if (!words.includes('--expect')) args.push('--stop-on-violation');
-  const run = await runChild(['run', ...args, '--no-html'], signal);
+  if (!words.includes('--expect')) childArgs.push('--stop-on-violation');
+  const run = await runChild(['run', ...childArgs, '--no-html'], signal);
   const isMasked = purpose === 'control' && run.result?.expectations?.excuses === true;
   const facts = { ...exitFacts(run), ...(isMasked && { isMasked }) };
   const directory = run.result?.directory;

@@ -10,7 +10,7 @@ import { nightPage } from './page.ts';
 import type { NightResult } from './result.ts';
 import { nightMarkdown } from './text.ts';
 
-/** A night, and the directory of its reports. */
+/** The result of a nightly run and the directory of its reports. */
 export interface SavedNight {
   readonly folder: string;
   readonly result: NightResult;
@@ -26,14 +26,14 @@ export async function makeNightDirectory(directory: string): Promise<void> {
 }
 
 /**
- * All that people and CI read of a night.
+ * Writes all report files of a nightly run.
  *
  * @throws UserError (`infrastructure`, GONG-E041)
  */
 export async function saveNight(folder: string, result: NightResult, log: NightLog): Promise<void> {
   const files = {
     'night.json': jsonText(result),
-    // By itself, so that it can be compared byte for byte.
+    // The simulated runs get a separate file, so that they can be compared byte for byte.
     'simulated.json': jsonText(result.simulated ?? []),
     'summary.md': nightMarkdown(result),
     'junit.xml': nightJunit(result),
@@ -46,12 +46,15 @@ function jsonText(value: unknown): string {
   return `${JSON.stringify(value, null, 2)}\n`;
 }
 
-/** Writes to standard error. GitHub's runner obeys `##[command]` anywhere in a line. */
+/**
+ * Writes to standard error, and defuses `##[command]`, which GitHub's runner obeys anywhere in a
+ * line.
+ */
 export function printProgress(text: string): void {
   process.stderr.write(text.replaceAll('##[', '## ['));
 }
 
-/** Prints it. @returns what the program ends with */
+/** Prints the result and returns its exit code. */
 export function tellNight(folder: string, result: NightResult, isJson: boolean): ExitCode {
   process.stdout.write(isJson ? `${JSON.stringify(result)}\n` : nightMarkdown(result));
   printProgress(`\n${outcomeText(result)}exit ${result.exit}   ${folder}\n`);

@@ -18,15 +18,15 @@ function ran(seeds: string): PastRun {
   return { ...common, cell: CELL.id, purpose: 'search', version: 'v', seeds };
 }
 
-test('a night runs each of its simulated seeds once', () => {
+test('a nightly run searches each simulated seed range once', () => {
   const [first = '', second = ''] = seedRanges(CELL, 'n');
   expect(nextSeeds(CELL, 'n', [])).toBe(first);
-  // A seed of an earlier night that ran again is none of them.
+  // A retried seed from an earlier nightly run does not count as one of the ranges.
   expect(nextSeeds(CELL, 'n', [ran(first), ran('7..7')])).toBe(second);
   expect(nextSeeds(CELL, 'n', [ran(second), ran(first)])).toBeUndefined();
 });
 
-test('what a simulated run broke is a finding, with the seed and the command that show it again', () => {
+test('a simulated violation becomes a finding with its seed and reproduction command', () => {
   const words = simulatedWords(CELL, '5..7');
   expect(words.join(' ')).toBe('--sim-time 60s --workload kv --seeds 5..7 --no-corpus');
   const sentence = 'n1 and n2 lead in term 3.';
@@ -50,7 +50,7 @@ test('what a simulated run broke is a finding, with the seed and the command tha
     directory: 'results/sim/a',
   });
   expect(simulatedWords(CELL, '6')).toContain('6..6');
-  // A planted bug is no finding.
+  // A detected planted bug is not a finding.
   const control = simulatedMarks({ cell: CELL, purpose: 'control', words }, run);
   expect(control).toEqual({ seeds: '5..7' });
 });

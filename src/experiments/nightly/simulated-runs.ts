@@ -4,7 +4,10 @@ import { seedRanges } from './simulated.ts';
 import type { HuntJson } from '../../sim/search/text.ts';
 import { type ChildRun, describeFirstError } from './child-run.ts';
 
-/** The seeds of tonight that no run of this combination has searched yet; undefined when all are done. */
+/**
+ * Returns the next seed range that this combination has not searched yet, or undefined if all are
+ * done.
+ */
 export function nextSeeds(
   cell: Cell,
   night: string,
@@ -16,14 +19,14 @@ export function nextSeeds(
   return seedRanges(cell, night).find((range) => !done.has(range));
 }
 
-/** For `gong sim`. @param seeds - a range, or one seed that failed before */
+/** Builds the arguments of `gong sim`. `seeds` is a range, or a single seed that failed before. */
 export function simulatedWords({ options }: Cell, seeds: string): readonly string[] {
   const range = seeds.includes('..') ? seeds : `${seeds}..${seeds}`;
-  // What is in the corpus never changes from run to run.
+  // The corpus gives the same results in every run, so it is skipped.
   return [...wordsOf(options), '--seeds', range, '--no-corpus'];
 }
 
-/** What the log keeps of a simulated run, beside what it keeps of all. */
+/** Returns the log fields that are specific to simulated runs. */
 export function simulatedMarks(
   {
     cell,

@@ -5,7 +5,7 @@ import { isSimulatedInVain, seedRanges, simulatedCells } from './simulated.ts';
 const KNOWN = ['register', 'kv', 'set'];
 const HOUR_S = 3600;
 
-test('the reference node is simulated with each workload of the suite, and others are not', () => {
+test('only the reference node is simulated, once for each workload of the suite', () => {
   const ids = simulatedCells({}, HOUR_S, KNOWN).map(({ id }) => id);
   expect(ids).toEqual(['raft register simulated', 'raft kv simulated', 'raft set simulated']);
   const suite = { targets: [{ target: 'raft', name: 'mine' }], workloads: ['set', 'watch'] };
@@ -16,7 +16,7 @@ test('the reference node is simulated with each workload of the suite, and other
   expect(isSimulatedInVain({ simulated: '1h' })).toBe(false);
 });
 
-test('a short night has short seeds', () => {
+test('a small simulation budget shortens the simulated time per seed', () => {
   const times = (amountS: number): readonly unknown[] =>
     simulatedCells({}, amountS, KNOWN).map(({ options }) => options['simTime']);
   expect(times(60)).toEqual(['20s', '20s', '20s']);
@@ -24,7 +24,7 @@ test('a short night has short seeds', () => {
   expect(times(HOUR_S)).toEqual(['60s', '60s', '60s']);
 });
 
-test('an hour is an hour of seeds, each once, in short runs', () => {
+test('one simulated hour is split into disjoint ranges of ten seeds', () => {
   const ranges = simulatedCells({}, HOUR_S, KNOWN).flatMap((cell) => seedRanges(cell, 'n'));
   const ends = ranges.map((range) => range.split('..').map(Number));
   expect(ends.map(([from = 0, to = 0]) => to - from + 1)).toEqual([10, 10, 10, 10, 10, 10]);
@@ -32,7 +32,7 @@ test('an hour is an hour of seeds, each once, in short runs', () => {
   expect(ends[1]?.[0]).toBe((ends[0]?.[1] ?? 0) + 1);
 });
 
-test('shards have the seeds that one machine would have had, and the next night has others', () => {
+test('shards together search the same seeds as one machine, and another date gives other seeds', () => {
   const cells = simulatedCells({}, HOUR_S, KNOWN);
   const shards = [1, 2].flatMap((index) => ofShard(cells, { index, count: 2 }));
   const seeds = (all: typeof cells, night: string): readonly string[] =>

@@ -2,29 +2,32 @@ import { createHash } from 'node:crypto';
 import type { SuiteConfig } from './config/config.ts';
 import type { Cell } from './cells.ts';
 
-/** Of each seed; less where a night has little time. */
+/** The simulated seconds per seed. A small budget lowers them, down to the minimum. */
 const SEED_S = 60;
 const SEED_S_MIN = 10;
-/** A run is to take about as long as others do: seconds, not minutes. */
+/** The limit keeps a simulated run about as short as a real run. */
 const SEEDS_PER_RUN_MAX = 10;
-/** Where nobody says how much is simulated: so many times as long as the night. It takes a tenth of it, or less. */
+/**
+ * The default simulated time as a multiple of the budget. Simulating it takes at most a tenth of
+ * the budget.
+ */
 const TIMES_BUDGET = 5;
-/** Simulated seconds in each real one, on a slow machine. */
+/** Simulated seconds per real second on a slow machine. */
 const SPEED = 40;
-/** Seeds for a planted bug, which the first ones mostly find. */
+/** The number of seeds for a self-test. The first few usually detect the planted bug. */
 export const CONTROL_SEEDS = 100;
 
-/** How much of a simulated combination one night runs. */
+/** The amount of simulation for one combination in one nightly run. */
 export interface SimulatedAmount {
   readonly runs: number;
   readonly seedsPerRun: number;
 }
 
 /**
- * Combinations that run in simulated time, where the suite has the reference node: one for each workload.
+ * Returns one simulated combination per workload, if the suite includes the reference node.
  *
- * @param amountS - of simulated time in a night, for all together
- * @param known - workloads that can be simulated
+ * @param amountS - the total simulated time of all combinations
+ * @param known - the workloads that can be simulated
  */
 export function simulatedCells(
   suite: SuiteConfig,
@@ -47,7 +50,7 @@ export function simulatedCells(
   }));
 }
 
-/** @returns whether the suite asks for simulated time that nothing of it can have */
+/** Returns true if the suite requests simulated time but has no target that can be simulated. */
 export function isSimulatedInVain(suite: SuiteConfig): boolean {
   const isAsked = typeof suite.simulated === 'string';
   return isAsked && !targetsOf(suite).some(({ target }) => target === 'raft');
@@ -60,16 +63,16 @@ function targetsOf({ targets = ['raft'] }: SuiteConfig): readonly {
   return targets.map((entry) => (typeof entry === 'string' ? { target: entry } : entry));
 }
 
-/** Simulated seconds of a night for which the suite names none. */
+/** Returns the default amount of simulated time, in seconds. */
 export function usualAmountS(budgetS: number): number {
   return TIMES_BUDGET * budgetS;
 }
 
 /**
- * The seeds of one night for a simulated combination, as `--seeds` takes them: a range for each run. They depend on nothing
- * else, so that several machines do together what one would have done.
+ * Returns one `--seeds` range per run of a simulated combination. The ranges depend only on the
+ * arguments, so shards together search the same seeds as a single machine.
  *
- * @param night - the same on all machines of a night
+ * @param night - the base seed, which is the same on all machines
  */
 export function seedRanges({ id, simulated }: Cell, night: string): readonly string[] {
   if (simulated === undefined) return [];
@@ -78,7 +81,7 @@ export function seedRanges({ id, simulated }: Cell, night: string): readonly str
   return Array.from({ length: runs }, (_, run) => rangeOf(first + run * seedsPerRun, seedsPerRun));
 }
 
-/** Seeds to look for a planted bug with. */
+/** Returns the seed range of a self-test. */
 export function controlRange(seed: string): string {
   return rangeOf(numberFrom(seed), CONTROL_SEEDS);
 }
@@ -87,12 +90,12 @@ function rangeOf(first: number, count: number): string {
   return `${first}..${first + count - 1}`;
 }
 
-/** At most 12 digits: `--seeds` takes 15. */
+/** Hashes text to a number of at most 12 digits; `--seeds` accepts 15. */
 function numberFrom(text: string): number {
   return Number.parseInt(createHash('sha256').update(text).digest('hex').slice(0, 9), 16) + 1;
 }
 
-/** What one run takes about, in seconds of real time. */
+/** Estimates the wall-clock duration of one simulated run, in seconds. */
 export function secondsSimulated({ seedsPerRun }: SimulatedAmount): number {
   return Math.ceil((seedsPerRun * SEED_S) / SPEED) + 2;
 }

@@ -14,24 +14,24 @@ import { readRunConfig, type RunConfig, type RunFlags } from '../run/options.ts'
 import { USUAL_FLAGS } from '../run/defaults.ts';
 import { listPlantedBugs, listSimulatedBugs } from './control-runs.ts';
 
-/** Suites without a file, so that the first night needs none. */
+/** The configuration that applies if there is no configuration file. */
 const USUAL: GongConfig = { suites: { nightly: {} } };
-/** The faults of a target of which nobody said which it can bear. */
+/** The faults to try if the suite lists none. */
 const NEMESES = ['none', 'partition', 'kill', 'pause', 'partition,kill,pause'] as const;
 
-/** A combination that this target cannot do: GONG-E147 a workload, GONG-E024 and GONG-E154 a fault. */
+/** The error codes for an unsupported workload (GONG-E147) or fault (GONG-E024, GONG-E154). */
 const CANNOT: ReadonlySet<string> = new Set(['GONG-E147', 'GONG-E024', 'GONG-E154']);
 
-/** Of the clients of one run, where nobody says how long: a night is to have several of them. */
+/** The bounds of the default run duration, which is chosen so that several runs fit the budget. */
 const DURATION_NS = { least: 10 * SECOND, most: 30 * SECOND };
 const RUNS_AT_LEAST = 12;
-/** What a run takes beside its clients' time. */
+/** The time that a run needs for startup and checking. */
 const OVERHEAD_S = 8;
 const BUDGET = '1h';
 
 export interface ReadSuite {
   readonly name: string;
-  /** Where it stands: `gong.config.ts`; undefined for the one that needs no file. */
+  /** The configuration file; undefined for the default suite. */
   readonly file: string | undefined;
   readonly budgetNs: number;
   readonly cells: readonly Cell[];
@@ -40,13 +40,13 @@ export interface ReadSuite {
 }
 
 /**
- * Reads a suite, and checks every run that it may do before any begins.
+ * Reads a suite and validates all of its combinations before any run starts.
  *
- * @param named - undefined: `nightly`, or the only one
- * @param flags - `only`: a part of the names of those combinations that are wanted
- * @throws UserError (`usage`): as `readConfig` and `gong run`; GONG-E382 when there is no such suite, GONG-E383 when
- *   nothing of it can be run, GONG-E385 when the time is too short for a single run, GONG-E410 when `only` leaves nothing,
- *   GONG-E560 when two combinations have the same name
+ * @param named - defaults to `nightly`, or to the only suite
+ * @param flags - `only` selects the combinations whose names contain it
+ * @throws UserError (`usage`) the errors of `readConfig` and `gong run`; GONG-E382 for an unknown
+ *   suite, GONG-E383 if no combination can run, GONG-E385 if the budget is too short for one run,
+ *   GONG-E410 if `only` matches nothing, GONG-E560 for duplicate names
  */
 export async function readSuite(
   named: string | undefined,
@@ -60,9 +60,9 @@ export async function readSuite(
   if (suite === undefined || !Object.hasOwn(config.suites, name)) {
     throw usageError({
       code: 'GONG-E382',
-      what: `there is no suite ${name}`,
-      why: names.length === 0 ? 'the file has none' : `there is ${names.join(', ')}`,
-      fix: `name one of them: gong nightly ${names[0] ?? 'NAME'}`,
+      what: `unknown suite ${name}`,
+      why: names.length === 0 ? 'the configuration defines no suites' : `available suites: ${names.join(', ')}`,
+      fix: `pass one of them, for example gong nightly ${names[0] ?? 'NAME'}`,
     });
   }
   for (const workload of suite.workloads ?? []) oneOf('workload', workload, workloads.keys());
@@ -79,13 +79,13 @@ export async function readSuite(
   if (cells.length > 0 && least * SECOND > budgetNs) {
     throw usageError({
       code: 'GONG-E385',
-      what: `a night of ${formatDuration(budgetNs)} is too short for the suite ${name}`,
-      why: `one of its runs takes ${least} s, with starting and judging`,
-      fix: `pass --budget ${Math.ceil((least * RUNS_AT_LEAST) / 60)}m for some runs, or set a shorter duration`,
+      what: `a budget of ${formatDuration(budgetNs)} is too short for the suite ${name}`,
+      why: `its shortest run takes ${least} s, including startup and checking`,
+      fix: `pass --budget ${Math.ceil((least * RUNS_AT_LEAST) / 60)}m to fit several runs, or set ` + 'a shorter duration',
     });
   }
   if (cells.length > 0) {
-    if (isSimulatedInVain(suite)) leftOut.push('simulated time: only the target raft can have it');
+    if (isSimulatedInVain(suite)) leftOut.push('simulated runs: only the target raft can be simulated');
     const amountS = simulatedS(suite, budgetNs);
     const simulations = simulatedCells(suite, amountS, [...simulated.keys()]).map((cell) => ({
       ...cell,
@@ -96,9 +96,9 @@ export async function readSuite(
   }
   throw usageError({
     code: 'GONG-E383',
-    what: `nothing of the suite ${name} can be run`,
-    why: leftOut[0] ?? 'it has no combination',
-    fix: 'choose workloads and faults that its targets can do: gong workloads, gong nemeses',
+    what: `no combination of the suite ${name} can run`,
+    why: leftOut[0] ?? 'the suite has no combinations',
+    fix: 'choose workloads and faults that its targets support; see gong workloads and gong nemeses',
   });
 }
 
@@ -130,15 +130,15 @@ function simulatedS({ simulated: amount }: SuiteConfig, budgetNs: number): numbe
     : durationFlag('simulated', amount) / SECOND;
 }
 
-/** @throws UserError (`usage`, GONG-E410) when no name has this text */
+/** @throws UserError (`usage`, GONG-E410) if no name contains the text */
 function chosenOf(cells: readonly Cell[], only: string): readonly Cell[] {
   const chosen = cells.filter(({ id }) => id.includes(only));
   if (chosen.length > 0) return chosen;
   throw usageError({
     code: 'GONG-E410',
     what: `no combination has "${only}" in its name`,
-    why: `--only takes a part of a name, such as ${cells[0]?.id ?? ''}`,
-    fix: 'gong nightly --dry-run lists all names',
+    why: `--only expects part of a combination name, such as ${cells[0]?.id ?? ''}`,
+    fix: 'run gong nightly --dry-run to list all names',
   });
 }
 
@@ -149,7 +149,7 @@ function withDuration(suite: SuiteConfig, budgetNs: number): SuiteConfig {
   return { ...suite, options: { duration, ...suite.options } };
 }
 
-/** What one run takes about, in seconds: the clients' time, and all that is around it. */
+/** Estimates the duration of one run in seconds, including overhead. */
 export function secondsOf({
   options: { duration },
   simulated: amount,
@@ -174,12 +174,12 @@ async function checkOptions(options: CellOptions): Promise<RunConfig | UserError
   }
 }
 
-/** What `gong run` gets of its command line. */
+/** Returns the flags that `gong run` would parse from these options. */
 export function flagsOf(options: CellOptions): RunFlags {
   return { ...USUAL_FLAGS, ...options, seed: '0' };
 }
 
-/** Of several faults those that the target can bear; the workload that suits it best. */
+/** Returns the target's default workload and the default faults that it supports. */
 async function defaultsOf(options: CellOptions): Promise<TargetDefaults> {
   const { workload } = await readRunConfig(flagsOf(options));
   const nemeses: string[] = [];
