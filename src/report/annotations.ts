@@ -9,7 +9,7 @@ import { type Culprit, culprits } from '../results/verdict.ts';
 import { forbiddenAnomalies } from '../results/run-isolation.ts';
 import { sentencesOf, transactionsOf } from './isolation/wording.ts';
 
-/** GitHub shows ten of a kind for a step. */
+/** GitHub shows at most ten annotations per level and step. */
 const ERRORS_MAX = 10;
 const TEXT_MAX = 2_000;
 
@@ -22,8 +22,8 @@ interface Annotation {
 }
 
 /**
- * Workflow commands that GitHub's runner turns into annotations, each with its newline; empty for a run
- * that passed with nothing to say. A violation names key, operation, node and fault.
+ * Returns the workflow commands that GitHub's runner turns into annotations, each ending in a
+ * newline. A run that passed without warnings has none.
  */
 export function githubAnnotations(facts: RunFacts): readonly string[] {
   const all = [...violations(facts), ...others(facts)];
@@ -38,13 +38,13 @@ export function githubAnnotations(facts: RunFacts): readonly string[] {
 
 function violations({ verdict, outcome }: RunFacts): readonly Annotation[] {
   if (verdict === undefined || verdict.valid !== false) return [];
-  // Known ones are told by their entries, which say what they cover.
+  // Known failures get their annotations from their `--expect` entries.
   if (outcome?.expectations?.excuses === true) return [];
   const { transactions } = verdict;
   if (transactions !== undefined) {
     return forbiddenAnomalies(transactions).map((anomaly) => ({
       level: 'error',
-      title: `${anomaly.name} breaks ${transactions.isolation}`,
+      title: `${anomaly.name} violates ${transactions.isolation}`,
       message: [...sentencesOf(anomaly), ...transactionsOf(anomaly)].join('\n'),
     }));
   }
@@ -58,9 +58,9 @@ function violations({ verdict, outcome }: RunFacts): readonly Annotation[] {
 function describeCulprit({ key, operation, node, faults, sentence }: Culprit): string {
   return [
     sentence,
-    `key: ${key ?? 'the only one'}`,
+    `key: ${key ?? '(single object)'}`,
     `operation: ${operation.description}, line ${operation.line} of history.jsonl`,
-    `node: ${node ?? 'not known'}`,
+    `node: ${node ?? 'unknown'}`,
     `fault: ${describeFaultsInForce(faults)}`,
   ].join('\n');
 }
@@ -76,7 +76,7 @@ function others({ gateFailures, statistics, verdict, exits, outcome }: RunFacts)
   }
   for (const exit of exits.filter((one) => !hasCrashed(one))) {
     const level = exit.explainedBy === undefined ? 'error' : 'warning';
-    add(level, 'A node ended by itself', describeExit(exit));
+    add(level, 'A node exited unexpectedly', describeExit(exit));
   }
   for (const { gate, sentence } of gateFailures) add('error', `Proved nothing: ${gate}`, sentence);
   for (const threshold of thresholdsOf(statistics)) {
@@ -85,10 +85,10 @@ function others({ gateFailures, statistics, verdict, exits, outcome }: RunFacts)
   const unknown = verdict?.keys.unknown ?? 0;
   if (unknown > 0) {
     const reasons = [...new Set(verdict?.unknown.map(({ reason }) => reason))].join(', ');
-    const keys = `${unknown} ${unknown === 1 ? 'key was' : 'keys were'} not decided`;
+    const keys = `${plural(unknown, 'key was', 'keys were')} not decided`;
     add('error', 'Unknown', `${keys} (${reasons}): a larger --budget may decide them`);
   }
-  if (outcome?.interrupted === true) add('warning', 'Interrupted', 'the run did not reach its end');
+  if (outcome?.interrupted === true) add('warning', 'Interrupted', 'the run did not finish');
   if (outcome?.endedEarly?.type === 'disk') {
     add('warning', 'Ended early', describeEarlyEnd(outcome.endedEarly));
   }
@@ -100,7 +100,7 @@ function others({ gateFailures, statistics, verdict, exits, outcome }: RunFacts)
   return annotations;
 }
 
-/** `::error title=…::…`, escaped as the runner reads it back. */
+/** Formats `::error title=…::…` with the escaping that the runner expects. */
 function command({ level, title, message }: Annotation): string {
   return `::${level} title=${property(shortened(title))}::${data(shortened(message, TEXT_MAX))}\n`;
 }

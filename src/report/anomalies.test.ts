@@ -4,7 +4,7 @@ import { findAnomalies } from './anomalies.ts';
 import { readRunRecord } from './record.ts';
 import { sampleRun } from './testing/sample-run.ts';
 
-test('the anomalies of an older run are computed from its history, and are other without it', async () => {
+test('anomalies of an older run are computed from its history, and classified as other without it', async () => {
   using run = await sampleRun({ isStale: true });
   const find = async () => findAnomalies(await readRunRecord(run.paths.root));
   expect(await find()).toMatchObject([{ kind: 'stale-or-lost', count: 1, excusedBy: 'promise' }]);
@@ -12,7 +12,7 @@ test('the anomalies of an older run are computed from its history, and are other
   expect(await find()).toMatchObject([{ kind: 'other', count: 1, excusedBy: null }]);
 });
 
-test('stored anomalies need no history', async () => {
+test('stored anomalies are returned without reading the history', async () => {
   const anomalies = [{ kind: 'lost-write', count: 3, explanation: 'x', excusedBy: null }] as const;
   using run = await sampleRun({ isStale: true, outcome: { anomalies } });
   rmSync(run.paths.history);

@@ -6,8 +6,8 @@ import type { RunRecord } from './record.ts';
 export type { FoundAnomaly };
 
 /**
- * The violations of a run by kind, the most serious first. Empty if the run has no violation. A run
- * stores them with its outcome; for any other directory they are computed from the history.
+ * Returns the violations of a run by kind, most serious first. They are read from the stored
+ * outcome, or computed from the history if the outcome lacks them.
  */
 export async function findAnomalies(record: RunRecord): Promise<readonly FoundAnomaly[]> {
   const { verdict, outcome, manifest, paths } = record;
@@ -18,7 +18,7 @@ export async function findAnomalies(record: RunRecord): Promise<readonly FoundAn
   return summarizeViolations(violations, { verdict, faults, weaknesses, expectations });
 }
 
-/** The same record with the anomalies in its outcome, where the report formats read them. */
+/** Returns the record with the anomalies in its outcome, where the report formats read them. */
 export async function withAnomalies(record: RunRecord): Promise<RunRecord> {
   const { outcome } = record;
   if (outcome === undefined || outcome.anomalies !== undefined) return record;

@@ -1,6 +1,6 @@
 import type { Manifest } from '../results/manifest.ts';
 
-/** The command line that repeats the run, its seed included, quoted for a POSIX shell. */
+/** Returns the shell command that repeats a run with the same seed. */
 export function commandOf({ argv, seed }: Pick<Manifest, 'argv' | 'seed'>): string {
   const words = [...argv];
   const isSeeded = words.some((word) => word === '--seed' || word.startsWith('--seed='));
@@ -8,7 +8,7 @@ export function commandOf({ argv, seed }: Pick<Manifest, 'argv' | 'seed'>): stri
   return ['npx', ...words.map(quoted)].join(' ');
 }
 
-/** The same run on nodes as they should be. */
+/** Returns the run's arguments without `--defect`. */
 export function withoutDefect<T extends Pick<Manifest, 'argv'>>(run: T): T {
   const argv = run.argv.filter(
     (word, i) => !/^--defect(=|$)/.test(word) && run.argv[i - 1] !== '--defect',
@@ -16,7 +16,7 @@ export function withoutDefect<T extends Pick<Manifest, 'argv'>>(run: T): T {
   return { ...run, argv };
 }
 
-/** The same run, with nothing broken. */
+/** Returns the run's arguments without any faults. */
 export function withoutFaults<T extends Pick<Manifest, 'argv'>>(run: T): T {
   const isFault = (word: string | undefined): boolean =>
     word !== undefined && /^--(nemesis|schedule|from|to)$/.test(word);
@@ -24,11 +24,11 @@ export function withoutFaults<T extends Pick<Manifest, 'argv'>>(run: T): T {
     (word, i) =>
       !isFault(word) && !/^--(nemesis|schedule|from|to)=/.test(word) && !isFault(run.argv[i - 1]),
   );
-  // Said, not left out: with a planted bug come the faults that show it.
+  // The flag must be explicit, because a planted bug brings its own default faults.
   return { ...run, argv: [...argv, '--nemesis', 'none'] };
 }
 
-/** What a command line gives with `--set`, as `NAME=VALUE`; of one name the last counts. */
+/** Returns the `--set` values of a command line as `NAME=VALUE`. The last value of a name wins. */
 export function settingsIn(argv: readonly string[]): readonly string[] {
   const given = new Map<string, string>();
   for (const [i, word] of argv.entries()) {
@@ -38,14 +38,14 @@ export function settingsIn(argv: readonly string[]): readonly string[] {
   return [...given.values()];
 }
 
-/** An option's final value as text, `?` where the manifest has none. */
+/** Formats the value of an option in the manifest, or `?` if it is missing. */
 export function optionOf(config: Manifest['config'], name: string): string {
   const value = config[name];
   if (value === undefined || value === null) return '?';
   return typeof value === 'string' ? value : JSON.stringify(value);
 }
 
-/** One word of a command for a POSIX shell. */
+/** Quotes one argument for a POSIX shell. */
 export function quoted(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`;
 }

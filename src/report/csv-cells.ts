@@ -1,11 +1,13 @@
 import type { Json } from '../../checker/index.ts';
 
-/** A spreadsheet takes no JSON for a formula: a text begins with its quote, a number is one. */
+/**
+ * JSON needs no formula escaping, because a string starts with a quote and a number is harmless.
+ */
 export function jsonCell(value: Json): string {
   return JSON.stringify(value);
 }
 
-/** Text that a spreadsheet would take for a formula gets an apostrophe before it. */
+/** Prefixes an apostrophe to text that a spreadsheet would treat as a formula. */
 export function textCell(value: string | null | undefined): string {
   return /^[=+\-@\t\r]/.test(value ?? '') ? `'${value}` : (value ?? '');
 }

@@ -7,7 +7,7 @@ import type { LoadReport } from '../analysis/statistics/load.ts';
 import type { RunStatisticsSnapshot } from '../analysis/statistics/run-statistics.ts';
 import type { JudgeVerdict } from '../results/verdict.ts';
 
-/** A JSON file of a run directory, or one sentence on why there is none. */
+/** A parsed JSON file of a run directory, or the reason why it is unavailable. */
 export type ReadDocument<T> =
   | { readonly document: T; readonly missing?: undefined }
   | { readonly document?: undefined; readonly missing: string };
@@ -24,14 +24,14 @@ const STATISTICS_FIELDS = [
 ] as const;
 
 export async function readVerdict({ verdict }: RunPaths): Promise<ReadDocument<JudgeVerdict>> {
-  return readDocument(verdict, VERDICT_FIELDS, 'the history was not judged');
+  return readDocument(verdict, VERDICT_FIELDS, 'the history was not checked');
 }
 
-/** `stats.json`: what was measured, and of which load. */
+/** The contents of `stats.json`: the statistics and the load report. */
 export type StoredStatistics = RunStatisticsSnapshot & { readonly load?: LoadReport };
 
 export async function readStatistics({ stats }: RunPaths): Promise<ReadDocument<StoredStatistics>> {
-  return readDocument(stats, STATISTICS_FIELDS, 'clients never began, or the run was killed');
+  return readDocument(stats, STATISTICS_FIELDS, 'the clients never started, or the run was killed');
 }
 
 async function readDocument<T>(
@@ -44,22 +44,24 @@ async function readDocument<T>(
   try {
     const parsed: unknown = JSON.parse(await readFile(path, 'utf8'));
     if (typeof parsed !== 'object' || parsed === null) {
-      return { missing: `${name} is damaged: it is no object` };
+      return { missing: `${name} is corrupt: it is not a JSON object` };
     }
     const lost = fields.find((field) => !(field in parsed));
     return lost === undefined
       ? { document: parsed as T }
-      : { missing: `${name} is damaged: it has no "${lost}"` };
+      : { missing: `${name} is corrupt: it has no "${lost}"` };
   } catch (error) {
-    return { missing: `${name} is damaged: ${reasonOf(error)}` };
+    return { missing: `${name} is corrupt: ${reasonOf(error)}` };
   }
 }
 
-/** Without the directory's own path: reports read the same wherever it was moved to. */
+/**
+ * Describes an error without its path, so that reports do not depend on the directory's location.
+ */
 export function reasonOf(error: unknown): string {
   if (error instanceof UserError) return error.why;
   if (error instanceof Error && 'code' in error && typeof error.code === 'string') {
     return error.code;
   }
-  return error instanceof Error ? error.message : String(error);
+  return errorMessage(error);
 }

@@ -107,7 +107,7 @@ function checkFailure(failure: ReportedFailure, facts: RecordedFacts): void {
   }
   checkFaults(failure.duringFaults, couldNotPlace, facts);
   for (const stale of staleReads) checkStaleRead(stale, facts);
-  // The explanations of kubernetes are tested one by one, beside its rules.
+  // The explanations of the kubernetes model have their own tests.
   if (facts.recording.model.name !== 'kubernetes') {
     facts.checkSentence(failure.sentence, failure.key);
   }
@@ -135,10 +135,10 @@ function checkCounts(verdict: JudgeVerdict, facts: RecordedFacts): void {
   expect(verdict.stale.total).toBe(stale);
 }
 
-const LISTED = /^(?: {4}|- | {2}could not be placed: )(.+? on n\d.*?line (\d+).*)$/;
+const LISTED = /^(?: {4}|- | {2}cannot be linearized: )(.+? on n\d.*?line (\d+).*)$/;
 const STALE = /^(.+): overwritten by (.+?)(?:, ([\d.]+ m?s) late)?$/;
 
-/** Checks the lines of a text that list an operation, and returns how many there are. */
+/** Checks the lines that list an operation, and returns their number. */
 function checkListedOperations(lines: readonly string[], facts: RecordedFacts): number {
   const recordedIn = (text: string): RecordedPair => facts.at(/, line (\d+)/.exec(text)?.[1]);
   const listed = lines.flatMap((line) => LISTED.exec(line)?.[1] ?? []);
@@ -147,7 +147,7 @@ function checkListedOperations(lines: readonly string[], facts: RecordedFacts): 
     const recorded = recordedIn(read);
     const summary = facts.summary(recorded);
     expect(read.slice(0, summary.length)).toBe(summary);
-    const wrongMark = facts.ok(recorded) ? 'or never' : 'not need its result';
+    const wrongMark = facts.ok(recorded) ? 'or never' : 'result not needed';
     expect(read).not.toContain(wrongMark);
     if (write === undefined) continue;
     if (write.endsWith('before everything else')) {
@@ -169,7 +169,7 @@ function checkFaultLines(lines: readonly string[], of: RecordedPair[], facts: Re
     const hit = servedBy === undefined ? `; it was sent to ${server}` : `; ${server} served it`;
     return facts.faultTexts(operation).map((text) => text + (text.includes(server) ? hit : ''));
   });
-  const stated = lines.flatMap((line) => /^ {2}fault in force: (.+)$/.exec(line)?.[1] ?? []);
+  const stated = lines.flatMap((line) => /^ {2}active fault: (.+)$/.exec(line)?.[1] ?? []);
   expect(stated).toEqual(expected);
 }
 
@@ -182,17 +182,19 @@ function checkTerminal(verdict: JudgeVerdict, facts: RecordedFacts): void {
   const { worst } = verdict.stale;
   const headline = explain(verdict)
     .split('\n\n')
-    .find((paragraph) => /^the (worst of|stale read)/.test(paragraph));
+    .find((paragraph) => /^(stalest|stale read)/.test(paragraph));
   if (worst === null || headline === undefined) return;
   checkFaultLines(headline.split('\n'), [facts.at(worst.read.line)], facts);
 }
 
-/** Bars stand in the recorded order of events, and only those of crashed operations are open. */
+/**
+ * Checks that bars follow the recorded event order and that only crashed operations are open-ended.
+ */
 function checkTimeline(failure: ReportedFailure, facts: RecordedFacts): void {
   const operations = failure.counterexample?.operations ?? [];
   if (operations.length === 0) return;
   const timeline = timelineOf(operations, failure.couldNotPlace.id);
-  // Without room for labels, each bar has its number.
+  // A width of 0 replaces each label with the bar's number.
   const bars = timelineText(timeline, 0).flatMap((line) => [
     ...line.matchAll(/[|(]#(\d+)[ ~]*([|)>])/g),
   ]);
@@ -219,19 +221,21 @@ function checkDocument(verdict: JudgeVerdict, facts: RecordedFacts): void {
     const section = defined(sections[i], 'a section');
     const lines = section.split('\n');
     expect(checkListedOperations(lines, facts)).toBeGreaterThan(0);
-    const faults = lines.flatMap((line) => /^Fault in force: (.+)\.$/.exec(line)?.[1] ?? []);
+    const faults = lines.flatMap((line) => /^Active fault: (.+)\.$/.exec(line)?.[1] ?? []);
     expect(faults).toEqual(facts.faultTexts(facts.at(couldNotPlace.line)));
     if (counterexample === null) continue;
     for (const row of lines.filter((line) => line.startsWith('| ')).slice(2)) checkRow(row, facts);
     const weak = counterexample.operations.filter(({ isWeak }) => isWeak);
     const crashed = weak.filter(({ isOwn, line }) => !isOwn && !facts.ok(facts.at(line))).length;
     const stated = (pattern: RegExp): number => Number(pattern.exec(section)?.[1] ?? 0);
-    expect(stated(/The outcome of (\d+) more is unknown/)).toBe(crashed);
-    expect(stated(/the result of (\d+) more that completed/)).toBe(weak.length - crashed);
+    expect(stated(/(\d+) more with unknown outcome/)).toBe(crashed);
+    expect(stated(/(\d+) more completed, but/)).toBe(weak.length - crashed);
   }
 }
 
-/** @param isReread - takes the events from the history file, as `--explain` does for a small one */
+/**
+ * @param isReread - reads the events from the history file, as `--explain` does for a small file
+ */
 async function checkMinimalHistories(
   verdict: JudgeVerdict,
   { model, reading }: Recording,
@@ -251,7 +255,7 @@ function checkRow(row: string, facts: RecordedFacts): void {
     .slice(1, -1)
     .split('|')
     .map((cell) => cell.trim());
-  if (role === 'what came before') return expect(row).not.toMatch(/unknown|line/);
+  if (role === 'earlier history') return expect(row).not.toMatch(/unknown|line/);
   const recorded = facts.at(line);
   const ok = facts.ok(recorded);
   expect(description).toBe(facts.description(recorded));
@@ -283,7 +287,7 @@ async function checkPage(verdict: JudgeVerdict, facts: RecordedFacts): Promise<v
         const { fault } = value as { readonly fault?: number };
         return fault === undefined ? f : `fault ${fault + 1}`;
       });
-      expect(below.replaceAll(' hit it', '').split(' · ').slice(1)).toEqual(faults.slice(0, 2));
+      expect(below.replaceAll(' (affected)', '').split(' · ').slice(1)).toEqual(faults.slice(0, 2));
     }
   }
   const { worst } = verdict.stale;
@@ -329,7 +333,7 @@ function checkSummaries(verdict: JudgeVerdict, facts: RecordedFacts): void {
   for (const { line, faults: statedFaults, ...claims } of stated) {
     const recorded = facts.at(line);
     const faults = facts.faultTexts(recorded);
-    const during = faults.length === 0 ? 'no fault was in force' : `during ${faults.join(' and ')}`;
+    const during = faults.length === 0 ? 'no fault was active' : `during ${faults.join(' and ')}`;
     // The summary shortens a long list.
     expect([during, shortened(during)]).toContain(statedFaults);
     expect(claims).toEqual({
@@ -339,7 +343,7 @@ function checkSummaries(verdict: JudgeVerdict, facts: RecordedFacts): void {
   }
 }
 
-/** @returns the failures that were checked; none if the history is linearizable or malformed */
+/** @returns the checked failures; none if the history is linearizable or malformed */
 async function checkReports(name: string, seed: number): Promise<readonly ReportedFailure[]> {
   const facts = new RecordedFacts(randomRecording(name, seed));
   const { text, model, reading, style } = facts.recording;

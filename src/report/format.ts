@@ -2,22 +2,27 @@ import type { Json } from '../../checker/index.ts';
 import type { RunRecord } from './record.ts';
 
 export interface ReportOptions {
-  /** Of a larger history no `ops.csv` is written; Infinity for any. */
+  /** The largest history for which `ops.csv` is written; Infinity for no limit. */
   readonly opsCsvHistoryBytesMax: number;
-  /** Whether `report.html` is written; by default it is. */
+  /** Whether to write `report.html`. Default: true. */
   readonly html?: boolean;
-  /** What each option of a run is by default, by its name in `manifest.json`: the page tells the others apart. */
+  /**
+   * The default value of each run option, by its name in `manifest.json`. The page highlights
+   * options that differ.
+   */
   readonly usualSettings?: Readonly<Record<string, Json>>;
 }
 
-/** A file that is derived from a run directory. The same directory gives the same bytes, wherever it is. */
+/**
+ * A report file derived from a run directory. Its bytes do not depend on the directory's location.
+ */
 export interface ReportFormat {
-  /** Its name in the run directory. */
+  /** The file name in the run directory. */
   readonly name: string;
-  /** Whether there is anything to write; by default there is. */
+  /** Returns whether the file should be written. Without this method, it always is. */
   isDue?(record: RunRecord, options: ReportOptions): boolean;
   /**
-   * @returns why the file ends early; nothing when it is whole
+   * @returns the reason if the file is incomplete
    * @throws UserError (`infrastructure`, GONG-E041)
    */
   write(path: string, record: RunRecord, options: ReportOptions): Promise<string | void>;

@@ -6,7 +6,7 @@ import { listRuns } from './list.ts';
 import { readRunRecord } from './record.ts';
 import { sampleRun } from './testing/sample-run.ts';
 
-/** Each place of a document with the types found there: what readers rely on. */
+/** Lists each path of a JSON document with the types found there. */
 function shapeOf(value: unknown, place: string = '$'): readonly string[] {
   if (Array.isArray(value)) {
     return value.length === 0
@@ -20,7 +20,7 @@ function shapeOf(value: unknown, place: string = '$'): readonly string[] {
   return fields.flatMap(([name, field]) => shapeOf(field, `${place}.${name}`));
 }
 
-test('the documents of --json keep their shape', async () => {
+test('the fields and types of the --json documents match the golden file', async () => {
   using run = await sampleRun({
     isStale: true,
     gateFailures: [{ gate: 'enough-cas', sentence: 'too few' }],

@@ -12,96 +12,102 @@ import { published } from '../results/nothing-proved.ts';
 import type { JudgeVerdict } from '../results/verdict.ts';
 
 /**
- * What `--json` prints: one document (for `check` one line per file: `rundir/check-line.ts`). Every one has
- * `schema`; it changes when a field goes or changes its meaning, not when one is added. Durations and
- * instants are nanoseconds since the run began; absent is `null`.
+ * The schema version of the `--json` documents. It changes when a field is removed or changes its
+ * meaning, not when one is added. Durations and timestamps are nanoseconds since the start of the
+ * run, and absent values are `null`. `gong check` prints one line per file; see
+ * `results/check-line.ts`.
  */
 export const JSON_SCHEMA = 1;
 
-/** `gong run --json`, and `gong report --json` of the same run. */
+/** The output of `gong run --json`, which `gong report --json` extends. */
 export interface RunJson {
   readonly schema: typeof JSON_SCHEMA;
-  /** Null when the run did not reach its end. */
+  /** Null if the run did not finish. */
   readonly exit: number | null;
-  /** `pass`, `violation`, … */
+  /** The name of the exit code, such as `pass` or `violation`. */
   readonly meaning: string | null;
   readonly interrupted: boolean;
-  /** Null when clients had all of their time. */
+  /** Null if the clients ran for the full duration. */
   readonly endedEarly: EarlyEnd | null;
   readonly directory: string;
   readonly seed: string | null;
   readonly target: string | null;
-  /** Null for runs that were recorded without it. */
+  /** Null for older runs that did not record the program. */
   readonly program: TestedProgram | null;
   readonly workload: string | null;
   readonly nodes: number | null;
-  /** Of `--defect`: what is wrong with every node, on purpose. */
+  /** The bug that `--defect` planted in every node. */
   readonly plantedBug: string | null;
-  /** The whole of `verdict.json`, but `valid` is `unknown` if no operation completed. */
+  /** The contents of `verdict.json`, except that `valid` is `unknown` if no operation completed. */
   readonly verdict: JudgeVerdict | null;
-  /** The whole of `stats.json`. */
+  /** The contents of `stats.json`. */
   readonly statistics: RunStatisticsSnapshot | null;
-  /** The load that was asked for, and what became of it. */
+  /** The requested and the achieved load. */
   readonly load: LoadReport | null;
   readonly thresholds: readonly ThresholdResult[];
   readonly faults: readonly FaultRecord[];
   readonly gatesKept: readonly string[];
   readonly gateFailures: readonly GateFailure[];
-  /** Nodes that ended by themselves; those that crashed have `"finding": "node-crashed"`. */
+  /** The nodes that exited unexpectedly. Crashes have `"finding": "node-crashed"`. */
   readonly unexpectedExits: readonly NodeExit[];
   readonly errors: readonly RunError[];
-  /** Of `--expect`. */
+  /** The result of applying `--expect`. */
   readonly expectations: AppliedExpectations | null;
-  /** The violations by kind, the most serious first. Null when the run did not reach its end. */
+  /** The violations by kind, most serious first. Null if the run did not finish. */
   readonly anomalies: readonly FoundAnomaly[] | null;
 }
 
-/** `gong report --json`. */
+/** The output of `gong report --json`. */
 export interface ReportJson extends RunJson {
-  /** Files that were written, by their names in the directory. */
+  /** The names of the files that were written. */
   readonly files: readonly string[];
-  /** What a whole run has and this one has not, one sentence each. */
+  /** One explanation for each missing or corrupt file of the run. */
   readonly missing: readonly string[];
 }
 
-/** `gong ls --json`. */
+/** The output of `gong ls --json`. */
 export interface ListJson {
   readonly schema: typeof JSON_SCHEMA;
-  /** Newest first. */
+  /** The runs, newest first. */
   readonly runs: readonly ListedRun[];
-  /** How many there are, `--limit` or not. */
+  /** The number of runs, regardless of `--limit`. */
   readonly total: number;
 }
 
-/** One run directory. Null: not known, since the run crashed, goes on, or its files are damaged. */
+/**
+ * One run directory. A null field is unknown, because the run crashed, is still running, or has
+ * corrupt files.
+ */
 export interface ListedRun {
   readonly directory: string;
-  /** Time of day, ISO 8601. */
+  /** The start time, in ISO 8601 format. */
   readonly startedAt: string | null;
   readonly valid: boolean | 'unknown' | null;
-  /** The level that `valid` is about; absent where it is about linearizability. */
+  /** The isolation level that `valid` refers to; absent for linearizability. */
   readonly isolation?: string;
-  /** Operations that ended with an answer: without any, `--json` prints `valid` as `unknown`. */
+  /** The number of completed operations. If it is 0, `--json` prints `valid` as `unknown`. */
   readonly completed: number | null;
   readonly exit: number | null;
-  /** `pass`, `violation`, …; `known` for an excused violation; `no end` where there is no outcome. */
+  /**
+   * The name of the exit code, `known` for an excused violation, or `no end` without an outcome.
+   */
   readonly meaning: string;
   readonly workload: string | null;
   readonly target: string | null;
   readonly plantedBug: string | null;
   readonly nodes: number | null;
   readonly nemesis: string | null;
-  /** What the command line gave with `--set`, as `NAME=VALUE`. */
+  /** The `--set` values of the command line, as `NAME=VALUE`. */
   readonly set: readonly string[];
   readonly okPerSecond: number | null;
-  /** Of all ok operations together. */
+  /** The p99 latency of all successful operations. */
   readonly p99Ns: number | null;
-  /** How long clients ran. */
+  /** How long the clients ran. */
   readonly durationNs: number | null;
   readonly seed: string | null;
 }
 
-/** What is told of a run beside its facts. */
+/** The fields that identify a run in its JSON output. */
 export interface RunIdentity {
   readonly directory: string;
   readonly seed: string | null;

@@ -14,9 +14,12 @@ export interface Passed {
 }
 
 export interface Failed {
-  /** `failure`: the store, or a bound. `error`: it could not be found out. */
+  /**
+   * `failure` means that the store or a threshold failed. `error` means that the test could not
+   * decide.
+   */
   readonly type: 'failure' | 'error';
-  /** `linearizable`, `gate`, …: what kind of failure. */
+  /** The kind of failure, such as `linearizable` or `gate`. */
   readonly kind: string;
   readonly message: string;
   readonly details?: readonly string[];
@@ -33,17 +36,19 @@ export interface Suite {
   readonly cases: readonly TestCase[];
 }
 
-/** What a suite is about. */
+/** The attributes that all test suites of one file share. */
 export interface SuiteFacts {
-  /** `gong.raft.register`. */
+  /** A dotted name such as `gong.raft.register`. */
   readonly packageName: string;
-  /** ISO 8601, UTC. */
+  /** The start time, in ISO 8601 format and UTC. */
   readonly startedAt: string | undefined;
-  /** Those that are undefined are left out. */
+  /** Undefined properties are omitted. */
   readonly properties: Readonly<Record<string, string | number | undefined>>;
 }
 
-/** Element for element what Ant writes, the strictest reader's form. @param id - from 0, in the order of the file */
+/**
+ * Builds a `testsuite` element in Ant's format, which has the strictest schema. `id` counts from 0.
+ */
 export function suiteElement(
   { name, seconds, cases }: Suite,
   id: number,
@@ -57,13 +62,13 @@ export function suiteElement(
       name,
       package: packageName,
       id,
-      // Without its zone, as the form wants it: UTC.
+      // The schema requires a timestamp without a time zone.
       timestamp: startedAt?.slice(0, 19) ?? '1970-01-01T00:00:00',
       hostname: 'localhost',
       tests: cases.length,
       failures: count('failure'),
       errors: count('error'),
-      // An older schema knows the element and not the count.
+      // An older schema allows the `skipped` element but not this attribute.
       skipped: count('skipped') || undefined,
       time: seconds.toFixed(3),
     },
@@ -89,7 +94,7 @@ function caseElement({ name, result }: TestCase, classname: string): XmlElement 
   if (result.type === 'passed') return { name: 'testcase', attributes };
   const message = printable(shortened(result.message, DETAILS_MAX));
   if (result.type === 'skipped') {
-    // Not as an attribute: an older schema knows none.
+    // The message is element text, because an older schema allows no attribute here.
     const skipped = { name: 'skipped', text: message };
     return { name: 'testcase', attributes, children: [skipped] };
   }
@@ -102,7 +107,9 @@ function caseElement({ name, result }: TestCase, classname: string): XmlElement 
   };
 }
 
-/** What XML calls a token: no line breaks, no blanks at its ends, single ones inside; bounded. */
+/**
+ * Converts text to a length-limited XML token: one line with single spaces and no outer whitespace.
+ */
 export function token(text: string): string {
   const words = printable(shortened(text, NAME_MAX)).replaceAll(/\s+/g, ' ').trim();
   return words === '' ? '?' : words;

@@ -3,10 +3,10 @@ import { sentencesOf, summaryOf, transactionsOf } from './isolation/wording.ts';
 import type { TestCase } from './junit-elements.ts';
 
 /**
- * A test case for each anomaly, which fails when the level forbids it, and one for the level unless
- * it is broken.
+ * Returns one test case per anomaly, which fails if the isolation level forbids it, and one for the
+ * level unless it is violated.
  *
- * @param isKnown - `--expect` excuses the violation
+ * @param isKnown - true if `--expect` excuses the violation
  */
 export function isolationCases(result: RunIsolation, isKnown: boolean): readonly TestCase[] {
   const { isolation, anomalies, valid } = result;

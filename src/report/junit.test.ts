@@ -15,14 +15,14 @@ async function recordOf(parts: SampleParts): Promise<RunRecord> {
 
 const count = (xml: string, pattern: RegExp): number => [...xml.matchAll(pattern)].length;
 
-test('the schemas are used: what they forbid is found', async () => {
+test('both JUnit schemas reject an invalid document', async () => {
   const record = await recordOf({});
   const broken = junitXml(record).replaceAll('tests=', 'test=');
   const found = await objections(broken);
   for (const name of SCHEMAS) expect(found.some((line) => line.startsWith(name))).toBe(true);
 });
 
-test('a run that passed: every case passes, and the schemas accept it', async () => {
+test('the JUnit file of a passed run is valid and has only passing test cases', async () => {
   const xml = junitXml(await recordOf({}));
   expect(await objections(xml)).toEqual([]);
   expect(xml).not.toMatch(/<(failure|error|skipped)\b/);
@@ -30,12 +30,12 @@ test('a run that passed: every case passes, and the schemas accept it', async ()
   expect(xml).toContain('name="overlap"');
 });
 
-test('a key that failed has a case of its own: sentence, operation, node, fault', async () => {
+test('a failed key has its own test case with explanation, operation, node and fault', async () => {
   const xml = junitXml(await recordOf({ isStale: true }));
   expect(await objections(xml)).toEqual([]);
   const failure = /<testcase name="key k1"[\s\S]*?<\/testcase>/.exec(xml)?.[0] ?? '';
   expect(failure).toMatch(
-    /message="read of key k1 by process 1 at 5\.000 s on n1 returned 1, but 2/,
+    /message="read of key k1 .*n1/,
   );
   expect(failure).toContain('operation: read of k1 → 1, line 6 of history.jsonl');
   expect(failure).toContain('node: n1');
@@ -43,7 +43,7 @@ test('a key that failed has a case of its own: sentence, operation, node, fault'
   expect(xml).toContain('name="keys that hold, 1 to 1"');
 });
 
-test('gates, thresholds, node exits and errors have cases, and whatever they say is valid XML', async () => {
+test('sanity checks, thresholds, node exits and errors become test cases with valid XML', async () => {
   const { exits: _none, ...record } = await recordOf({
     isStale: true,
     key: NASTY,
@@ -61,12 +61,12 @@ test('gates, thresholds, node exits and errors have cases, and whatever they say
   expect(xml).toMatch(/<testcase name="p99\(read\) &lt; 50ms"[^>]*>\s*<failure/);
   expect(xml).toMatch(/<testcase name="ok\(read\) &gt; 9%"[^>]*\/>/);
   expect(xml).toMatch(/<testcase name="GONG-E034 \(1\)"[^>]*>\s*<error/);
-  expect(xml).toContain('node n3 ended by itself at 3.000 s: SIGSEGV');
+  expect(xml).toContain('node n3 exited unexpectedly at 3.000 s: SIGSEGV');
   // oxlint-disable-next-line no-control-regex -- what XML cannot hold
   expect(xml).not.toMatch(/[\u0000-\u0008\u000B\u000C\u000E-\u001F]/);
 });
 
-test('a node that crashed is a failure with its last lines; one that a fault explains is none', async () => {
+test('a node crash is a JUnit failure with its last log lines, unless a fault explains it', async () => {
   const { exits: _none, ...record } = await recordOf({ outcome: { exit: 6 } });
   const crash = { node: 'n3', code: 2, signal: null, atNs: 3e9, finding: NODE_CRASHED };
   const explained = { ...crash, finding: undefined, explainedBy: 'exec:./cut.sh' };
@@ -75,11 +75,11 @@ test('a node that crashed is a failure with its last lines; one that a fault exp
   expect(await objections(xml)).toEqual([]);
   expect(count(xml, /<(failure|error)\b/g)).toBe(1);
   expect(xml).toMatch(
-    /<failure message="node n3 ended[^"]* exit 2" type="node-crashed">[^<]*panic/,
+    /<failure message="node n3 [^"]* exit 2" type="node-crashed">[^<]*panic/,
   );
 });
 
-test('ten thousand keys give a bounded number of cases, each counted once', async () => {
+test('a run with very many keys gives a bounded number of test cases that count each key once', async () => {
   const record = await recordOf({ isStale: true });
   const { verdict } = record;
   if (verdict === undefined) throw new Error('the sample has a verdict');
@@ -104,7 +104,7 @@ test('ten thousand keys give a bounded number of cases, each counted once', asyn
   }
 });
 
-test('a known violation is skipped with its reason; an expired one fails', async () => {
+test('a known violation is skipped with its reason, and an expired entry fails', async () => {
   const expectation = {
     target: 'raft',
     workload: 'register',
@@ -134,7 +134,7 @@ test('a known violation is skipped with its reason; an expired one fails', async
   expect(expired).toContain('expired on 2026-12-31');
 });
 
-test('any text is written so that a parser reads it, but for what XML cannot hold', async () => {
+test('the XML writer produces well-formed output for arbitrary text', async () => {
   const texts = fc.array(fc.string({ unit: 'binary' }), { minLength: 100, maxLength: 100 });
   await fc.assert(
     fc.asyncProperty(texts, async (list) => {

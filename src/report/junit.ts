@@ -25,10 +25,10 @@ import { writeXml } from './xml.ts';
 import { type Culprit, type JudgeVerdict, culprits } from '../results/verdict.ts';
 import { isolationCases } from './junit-isolation.ts';
 
-/** Keys that hold are counted together, so many to a test case; more when there are very many. */
+/** Valid keys are grouped into test cases of this size, or larger if there are very many. */
 const KEYS_PER_CASE = 100;
 const KEY_CASES_MAX = 500;
-/** Keys that failed or were not decided and have a test case of their own. */
+/** The maximum number of failed or undecided keys that get their own test case. */
 const OWN_CASES_MAX = 200;
 
 const PASSED: Passed = { type: 'passed' };
@@ -39,9 +39,10 @@ export const junit: ReportFormat = {
 };
 
 /**
- * One suite each for keys, nodes that crashed, gates, thresholds, known failures and the run itself. Element
- * for element what Ant writes, the strictest reader's form, which Jenkins, GitLab and GitHub's actions
- * read as well. The number of test cases is bounded.
+ * Formats a run as JUnit XML, with one suite each for keys, node crashes, sanity checks,
+ * thresholds, known failures and the run itself. It uses Ant's format, which Jenkins, GitLab and
+ * GitHub actions also read. CI systems track suite and test case names over time, so they must not
+ * change.
  */
 export function junitXml(record: RunRecord): string {
   const suites = [
@@ -81,7 +82,7 @@ function keySuite({ verdict, outcome }: RunRecord): Suite {
   const unnamed = verdict.keys.invalid - failed.length;
   if (unnamed > 0) {
     const excused = outcome?.expectations?.excuses === true;
-    const message = `${unnamed} more ${unnamed === 1 ? 'key is' : 'keys are'} not linearizable`;
+    const message = `${plural(unnamed, 'more key is', 'more keys are')} not linearizable`;
     failed.push({
       name: 'more keys that failed',
       result: excused
@@ -101,7 +102,7 @@ function violation({ sentence, operation, node, faults }: Culprit): Failed {
     details: [
       sentence,
       `operation: ${operation.description}, line ${operation.line} of history.jsonl`,
-      `node: ${node ?? 'not known'}`,
+      `node: ${node ?? 'unknown'}`,
       `fault: ${describeFaultsInForce(faults)}`,
     ],
   };
@@ -114,7 +115,7 @@ function undecided({ unknown, keys }: JudgeVerdict): readonly TestCase[] {
   });
   const more = keys.unknown - cases.length;
   if (more > 0) {
-    const message = `${more} more ${more === 1 ? 'key was' : 'keys were'} not decided`;
+    const message = `${plural(more, 'more key was', 'more keys were')} not decided`;
     cases.push({
       name: 'more keys that were not decided',
       result: { type: 'error', kind: 'unknown', message },
@@ -123,7 +124,7 @@ function undecided({ unknown, keys }: JudgeVerdict): readonly TestCase[] {
   return cases;
 }
 
-/** Their names are in the history alone, and mean nothing to CI: they are counted. */
+/** Valid keys are counted rather than named, because the verdict does not list them. */
 function validGroups({ keys, completed, valid }: JudgeVerdict): readonly TestCase[] {
   if (keys.total === 0 || completed === 0) {
     const result: Failed = {
@@ -196,9 +197,9 @@ function expectationSuite({ outcome }: RunRecord): Suite {
   return { name: 'known failures', seconds: 0, cases: [...cases, ...excused] };
 }
 
-/** What went wrong beside the store: CI shows it as an error, worth a retry. */
+/** Reports problems of the run itself as errors, which CI can treat as worth a retry. */
 function runSuite({ outcome, exits, verdict, statistics, missing }: RunRecord): Suite {
-  // What a script of the user's may have done is no error of the run.
+  // An exit that a user's fault script may have caused is not an error.
   const unexplained = exits.filter((exit) => !hasCrashed(exit) && exit.explainedBy === undefined);
   const ended = unexplained.map((exit): Failed => {
     return { type: 'error', kind: 'node', message: describeExit(exit) };
@@ -211,7 +212,7 @@ function runSuite({ outcome, exits, verdict, statistics, missing }: RunRecord): 
   });
   const isInterrupted = outcome?.interrupted === true;
   if (outcome === undefined || isInterrupted || verdict === undefined) {
-    const message = isInterrupted ? 'the run was interrupted' : 'the run is not whole';
+    const message = isInterrupted ? 'the run was interrupted' : 'the run is incomplete';
     const whole: Failed = { type: 'error', kind: 'partial', message, details: missing };
     cases.push({ name: 'the run reached its end', result: whole });
   } else cases.push({ name: 'the run reached its end', result: PASSED });

@@ -6,7 +6,10 @@ import type {
 } from '../results/expectations.ts';
 import type { ReportedFailure } from '../results/verdict.ts';
 
-/** An entry that excuses the failed key; undefined unless all violations of the key are known. */
+/**
+ * Returns an entry that excuses the failed key, or undefined unless all of its violations are
+ * known.
+ */
 export function excuseOf(
   applied: AppliedExpectations | null | undefined,
   failure: ReportedFailure,
@@ -18,7 +21,7 @@ export function excuseOf(
   })?.expectation;
 }
 
-/** One warning if any entry names no kinds of anomaly. */
+/** Returns a warning if any entry lacks a list of anomaly kinds. */
 export function warnOfMissingKinds(
   entries: readonly Expectation[],
   file: string,
@@ -32,13 +35,13 @@ export function warnOfMissingKinds(
   ];
 }
 
-/** The lines of `describeExpectations` and the warning, for the reports of a run. */
+/** Returns the lines of `describeExpectations` plus the warning about missing kinds. */
 export function reportExpectations(applied: AppliedExpectations): readonly string[] {
   const entries = applied.entries.map(({ expectation }) => expectation);
   return [...describeExpectations(applied), ...warnOfMissingKinds(entries, applied.file)];
 }
 
-/** `linearizable of raft/register: the reason`. */
+/** Formats an entry as `linearizable of raft/register: the reason`. */
 export function describeExpectation({ check, target, workload, ...rest }: Expectation): string {
   const only = [
     rest.kinds?.join(', '),
@@ -50,12 +53,12 @@ export function describeExpectation({ check, target, workload, ...rest }: Expect
   return `${check} of ${target}/${workload}${scope}: ${rest.reason}`;
 }
 
-/** One sentence for each entry, in the order of the file, and one for those of other runs. */
+/** Returns one line per applicable entry, in file order, and one line that counts the others. */
 export function describeExpectations(applied: AppliedExpectations): readonly string[] {
   const { entries, others, file } = applied;
   const lines = entries.map((entry) => describeApplied(entry, file));
   if (others > 0) {
-    lines.push(`${others} more in ${file} for other targets or workloads, not looked at`);
+    lines.push(`${others} more in ${file} apply to other targets or workloads`);
   }
   return lines;
 }
@@ -64,7 +67,7 @@ export function describeApplied(entry: AppliedExpectation, file: string): string
   const { expectation, outcome, isExpired, keys } = entry;
   const what = describeExpectation(expectation);
   const { expires } = expectation;
-  const keyCount = `${keys} ${keys === 1 ? 'key' : 'keys'}`;
+  const keyCount = plural(keys, 'key');
   switch (outcome) {
     case 'seen':
       return `known until ${expires}: ${what} (${keyCount})`;
@@ -76,7 +79,7 @@ export function describeApplied(entry: AppliedExpectation, file: string): string
         `remove it from ${file}`
       );
     case 'undecided':
-      return `not seen, but not everything was decided: ${what}`;
+      return `not seen, but some keys are undecided: ${what}`;
     default:
       return assertNever(outcome);
   }

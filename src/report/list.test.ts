@@ -7,7 +7,7 @@ import { settingsIn } from './command-line.ts';
 import { listRuns } from './list.ts';
 import { sampleRun, STATISTICS } from './testing/sample-run.ts';
 
-test('runs are listed newest first; partial, damaged and foreign directories do not break it', async () => {
+test('runs are listed newest first, despite partial, corrupt and unrelated directories', async () => {
   using run = await sampleRun({ isStale: true });
   const results = join(run.paths.root, '../..');
   const make = (name: string, files: Readonly<Record<string, string>>): void => {
@@ -48,7 +48,7 @@ test('runs are listed newest first; partial, damaged and foreign directories do 
   expect((await listRuns(results, 1)).runs).toHaveLength(1);
 });
 
-test('the outcome is found at the end of a long log, and only there', async () => {
+test('the outcome is read from the last line of a long cluster log only', async () => {
   using run = await sampleRun();
   const results = join(run.paths.root, '../..');
   const status = `${JSON.stringify({ time: 1, type: 'status', node: 'n'.repeat(1000) })}\n`;
@@ -59,7 +59,7 @@ test('the outcome is found at the end of a long log, and only there', async () =
   expect((await listRuns(results, 1)).runs[0]?.meaning).toBe('no end');
 });
 
-test('p99 is that of all ok operations together, not an average of theirs', async () => {
+test('the listed p99 comes from the merged histogram of all ok operations', async () => {
   using run = await sampleRun();
   const fast = new LatencyHistogram();
   for (let i = 0; i < 98; i++) fast.record(1e6);
@@ -76,13 +76,13 @@ test('p99 is that of all ok operations together, not an average of theirs', asyn
   expect((runs[0]?.p99Ns ?? 0) / 500e6).toBeCloseTo(1, 2);
 });
 
-test('a results directory that is not there holds no runs', async () => {
+test('a missing results directory lists no runs', async () => {
   using run = await sampleRun();
   rmSync(runPaths(run.paths.root).root, { recursive: true });
   expect(await listRuns(join(run.paths.root, '../../nowhere'), 5)).toMatchObject({ total: 0 });
 });
 
-test('what was set is read from the command line, as it was written in any release', () => {
+test('--set values are parsed in both flag forms, and the last value of a name wins', () => {
   const argv = 'gong run --set a=1 --set=b=x=y --nodes 3 --set a=2'.split(' ');
   expect(settingsIn(argv)).toEqual(['a=2', 'b=x=y']);
 });

@@ -12,14 +12,14 @@ import { settingsIn } from './command-line.ts';
 import { readStatistics, readVerdict } from './documents.ts';
 import { JSON_SCHEMA, type ListedRun, type ListJson } from './json.ts';
 
-/** The outcome is the last line of a log that may be long. */
+/** The outcome is the last line of the cluster log, so only its tail is read. */
 const TAIL_BYTES = 256 * 1024;
 
 /**
- * The runs below a results directory, newest first. A directory that holds no run is passed over; one
- * that a crash left, or that is damaged, is listed with what can be read.
+ * Lists the runs in a results directory, newest first. Other directories are skipped. A crashed or
+ * corrupt run is listed with the fields that can be read.
  *
- * @param limit - how many to read, the newest
+ * @param limit - the maximum number of runs to read
  */
 export async function listRuns(resultsDir: string, limit: number): Promise<ListJson> {
   const directories = await runDirectories(resultsDir);
@@ -28,7 +28,9 @@ export async function listRuns(resultsDir: string, limit: number): Promise<ListJ
   return { schema: JSON_SCHEMA, runs, total: directories.length };
 }
 
-/** `<suite>/<utc>-<seed>`, by name: the time of day comes first in it. */
+/**
+ * Returns the `<suite>/<utc>-<seed>` directories, newest first. The names sort by their timestamp.
+ */
 export async function runDirectories(resultsDir: string): Promise<readonly string[]> {
   const found: { readonly name: string; readonly path: string }[] = [];
   for (const suite of await directoriesIn(resultsDir)) {
@@ -42,26 +44,31 @@ export async function runDirectories(resultsDir: string): Promise<readonly strin
   return newest.map(({ path }) => path);
 }
 
-/** Without links, such as `latest`; none where nothing can be read. */
+/**
+ * Lists subdirectories, without symbolic links such as `latest`. An unreadable directory counts as
+ * empty.
+ */
 async function directoriesIn(path: string): Promise<readonly string[]> {
   const entries = await readdir(path, { withFileTypes: true }).catch(() => []);
   return entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
 }
 
-/** One of these is in every run. */
+/** Every run directory contains at least one of these files. */
 const FILES_OF_A_RUN = ((): readonly string[] => {
   const { manifest, history, cluster } = runPaths('');
   return [manifest, history, cluster];
 })();
 
-/** At once: a thousand nights leave tens of thousands of runs, and a promise for each takes seconds. */
+/**
+ * This check is synchronous, because a promise for each of tens of thousands of runs takes seconds.
+ */
 function isRun(directory: string): boolean {
   try {
     return FILES_OF_A_RUN.some(
       (name) => statSync(join(directory, name), { throwIfNoEntry: false })?.isFile() === true,
     );
   } catch {
-    // It may not be read.
+    // The directory is not readable.
     return false;
   }
 }
@@ -100,7 +107,10 @@ function meaningOf(outcome: RunOutcome | undefined): string {
   return meaningOfExit(outcome.exit);
 }
 
-/** Quantiles do not average: the histograms are merged. Null when nothing succeeded. */
+/**
+ * Merges the histograms, because quantiles cannot be averaged. Returns null if no operation
+ * succeeded.
+ */
 function okP99Ns({ rows }: RunStatisticsSnapshot): number | null {
   const merged = new LatencyHistogram();
   try {
@@ -108,13 +118,13 @@ function okP99Ns({ rows }: RunStatisticsSnapshot): number | null {
       if (outcome === 'ok') merged.merge(LatencyHistogram.decode(histogram));
     }
   } catch {
-    // A damaged stats.json must not take the list with it.
+    // A corrupt stats.json must not break the whole listing.
     return null;
   }
   return merged.count === 0 ? null : merged.quantileNs(0.99);
 }
 
-/** Of the last whole line; undefined when that is no outcome. */
+/** Returns the outcome in the last complete line of the cluster log, if there is one. */
 async function lastOutcome(path: string): Promise<RunOutcome | undefined> {
   try {
     await using file = await open(path);

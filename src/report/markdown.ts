@@ -1,22 +1,25 @@
-/** Longest text of the store's or the user's in one place: a key may be megabytes long. */
+/** The maximum length of untrusted text in one place. A key can be megabytes long. */
 const TEXT_MAX = 400;
 
 /**
- * Text from a history or a command line inside a paragraph or a table cell: one line, nothing in it is
- * Markdown or HTML, and what a terminal would obey is replaced.
+ * Escapes untrusted text for a paragraph or table cell. The result is one line without Markdown,
+ * HTML or terminal control characters.
  */
 export function plain(text: string): string {
   return (
     printable(shortened(text))
       .replaceAll(/[\\`*[\]|~]/g, String.raw`\$&`)
-      // Between letters an underscore means nothing.
+      // An underscore between letters has no meaning in Markdown.
       .replaceAll(/(?<![A-Za-z0-9])_|_(?![A-Za-z0-9])/g, String.raw`\_`)
-      // Before a blank or a digit they begin neither a tag nor a link nor an entity.
+      // Before a space or a digit, these characters cannot start a tag, link or entity.
       .replaceAll(/[<&](?=[A-Za-z#/!?])/g, String.raw`\$&`)
   );
 }
 
-/** Lines as they are, in a fence longer than any inside; bounded by the caller. */
+/**
+ * Wraps lines in a code fence that is longer than any backtick run inside. The caller limits the
+ * number of lines.
+ */
 export function fenced(lines: readonly string[], language: string = 'text'): readonly string[] {
   const safe = lines.map((line) => printable(shortened(line, TEXT_MAX * 5)));
   const longest = Math.max(2, ...safe.flatMap((line) => fencesIn(line)));
@@ -28,7 +31,10 @@ function fencesIn(line: string): readonly number[] {
   return [...line.matchAll(/`+/g)].map(([run]) => run.length);
 }
 
-/** A table that is aligned in a terminal as well. The first column is text, the others are numbers. */
+/**
+ * Formats a Markdown table that is also aligned as plain text. All columns but the first are
+ * right-aligned.
+ */
 export function table(
   header: readonly string[],
   rows: readonly (readonly string[])[],
@@ -46,14 +52,14 @@ export function table(
   return [line(head), line(rule), ...body.map(line)];
 }
 
-/** The end is cut off, and that is shown. */
+/** Truncates text and notes how many characters were removed. */
 export function shortened(text: string, lengthMax: number = TEXT_MAX): string {
   return text.length <= lengthMax
     ? text
     : `${text.slice(0, lengthMax).toWellFormed()}… (${text.length - lengthMax} more)`;
 }
 
-/** On one line: line breaks become blanks; control and direction characters become U+FFFD. */
+/** Replaces line breaks with spaces, and control and bidirectional characters with U+FFFD. */
 export function printable(text: string): string {
   return (
     text

@@ -20,7 +20,7 @@ async function csvOf(text: string): Promise<{ lines: string[]; problem: string |
   return { lines: readFileSync(path, 'utf8').trimEnd().split('\n'), problem };
 }
 
-test('every operation is a row, by completion; those without one come last', async () => {
+test('ops.csv has one row per operation in completion order, with incomplete operations last', async () => {
   using run = await sampleRun();
   const { lines, problem } = await csvOf(readFileSync(run.paths.history, 'utf8'));
   expect(problem).toBeUndefined();
@@ -38,7 +38,7 @@ test('every operation is a row, by completion; those without one come last', asy
 const events = (list: readonly Omit<HistoryEvent, 'index'>[]): string =>
   list.map((event, index) => writeJsonlLine({ index, ...event })).join('');
 
-test('a spreadsheet finds no formula in what a store answered or a key is called', async () => {
+test('ops.csv escapes keys and values that a spreadsheet would treat as formulas', async () => {
   const formula = '=HYPERLINK("http://x")';
   const operation = { process: 0, f: 'read', key: formula, node: '@n1' };
   const { lines } = await csvOf(
@@ -55,7 +55,7 @@ test('a spreadsheet finds no formula in what a store answered or a key is called
   expect(lines[2]).toBe(`3,0,write,'-k,-5,-5,ok,false,,,,3,3,4,1,`);
 });
 
-test('a history of many chunks gives each operation once, and nothing is left beside the file', async () => {
+test('ops.csv lists each operation of a multi-chunk history once and leaves no temporary file', async () => {
   const list: Omit<HistoryEvent, 'index'>[] = [];
   const count = 20_000;
   for (let i = 0; i < count; i++) {
@@ -69,7 +69,7 @@ test('a history of many chunks gives each operation once, and nothing is left be
   expect(readdirSync(directory).toSorted()).toEqual(['history.jsonl', 'ops.csv']);
 });
 
-test('a torn last line is left out; a broken one ends the file, and that is said', async () => {
+test('ops.csv ignores a torn last line, and stops with a warning at a malformed line', async () => {
   const whole = events([
     { time: 1, type: 'invoke', process: 0, f: 'write', value: 1 },
     { time: 2, type: 'ok', process: 0, f: 'write', value: 1 },

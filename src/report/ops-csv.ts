@@ -5,27 +5,27 @@ import { writeWholeFrom } from '../results/whole-file.ts';
 import { jsonCell, textCell } from './csv-cells.ts';
 import type { ReportFormat } from './format.ts';
 
-/** Columns of `ops.csv`. Times are nanoseconds since the run began. */
+/** The columns of `ops.csv`. Times are nanoseconds since the start of the run. */
 const COLUMNS = [
-  // Of the invocation in history.jsonl, from 1.
+  // The line of the invocation in history.jsonl, from 1.
   'line',
   'process',
   'f',
   'key',
-  // JSON, as in the history: a text keeps its quotes, null is "absent".
+  // The argument and result are JSON, as in the history: strings are quoted, and null means absent.
   'asked',
   'answered',
-  // ok, fail, info; empty where the history ends before the operation does.
+  // ok, fail or info; empty if the history ends before the operation completes.
   'outcome',
   'applied',
   'node',
   'served_by',
   'term',
-  // When it was meant to start: of an open loop that was late.
+  // The scheduled start time, which precedes the invocation if an open-loop client was late.
   'intended_ns',
   'invoke_ns',
   'complete_ns',
-  // From when it was meant to start.
+  // Latency is measured from the scheduled start time.
   'latency_ns',
   'error',
 ] as const;
@@ -42,11 +42,11 @@ export const opsCsv: ReportFormat = {
 };
 
 /**
- * Writes `ops.csv`: every operation, in the order of completion, those that never completed last. The
- * history is streamed: memory does not grow with it, and it is read no faster than the disk writes.
+ * Writes `ops.csv` with one row per operation, in completion order, and incomplete operations last.
+ * The history is streamed with backpressure, so memory use is constant.
  *
- * @param plantedBug - of the nodes: a column of its own
- * @returns why the file ends before the history does; undefined when it does not
+ * @param plantedBug - adds a column with this value
+ * @returns the reason if the file is incomplete
  * @throws UserError (`infrastructure`, GONG-E041)
  */
 export async function writeOpsCsv(
@@ -76,7 +76,10 @@ export async function writeOpsCsv(
   return problem;
 }
 
-/** Rows of the operations that these events complete; `pending` keeps those under way. */
+/**
+ * Returns the rows of the operations that these events complete. `pending` holds the open
+ * invocations.
+ */
 function rowsOf(events: readonly HistoryEvent[], pending: Map<number, HistoryEvent>): Row[] {
   const rows: Row[] = [];
   for (const event of events) {

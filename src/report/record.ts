@@ -17,37 +17,36 @@ import { readStatistics, readVerdict, reasonOf, type StoredStatistics } from './
 import { withRecordedOutcomes } from './recorded-outcomes.ts';
 import type { JudgeVerdict } from '../results/verdict.ts';
 
-/** What a run came to: known to the run at its end, and to its directory ever after. */
+/** The results of a run, as known at its end or read back from its directory. */
 export interface RunFacts {
   readonly verdict: JudgeVerdict | undefined;
   readonly statistics: RunStatisticsSnapshot | undefined;
-  /** The load that was asked for, and what became of it. */
+  /** The requested and the achieved load. */
   readonly load: LoadReport | undefined;
   readonly faults: readonly FaultRecord[];
   readonly gateFailures: readonly GateFailure[];
   readonly exits: readonly NodeExit[];
-  /** Undefined when Gong did not reach its end. */
+  /** Undefined if the run did not finish. */
   readonly outcome: RunOutcome | undefined;
 }
 
-/** Everything that reports are made of, but for the history itself. */
+/** All inputs of the reports except the history itself. */
 export interface RunRecord extends RunFacts {
   readonly paths: RunPaths;
   readonly manifest: Manifest | undefined;
-  /** Size of `history.jsonl`; undefined when there is none. */
+  /** The size of `history.jsonl`; undefined if it is missing. */
   readonly historyBytes: number | undefined;
-  /** What a whole run has and this one has not, one sentence each. */
+  /** One explanation for each missing or corrupt file of the run. */
   readonly missing: readonly string[];
 }
 
-/** What `gong sim` leaves of a run that failed. */
+/** The file that `gong sim` writes for a failed run. */
 const SCHEDULE = 'schedule.json';
 
 /**
- * Reads a run directory. What is missing or damaged is left out and named: a run that crashed leaves
- * less than a whole one.
+ * Reads a run directory. Missing or corrupt files, as after a crash, are listed in `missing`.
  *
- * @throws UserError (`usage`, GONG-E181) when the directory holds nothing of a run
+ * @throws UserError (`usage`, GONG-E181) if the directory contains no run
  */
 export async function readRunRecord(directory: string): Promise<RunRecord> {
   const paths = runPaths(directory);
@@ -58,8 +57,8 @@ export async function readRunRecord(directory: string): Promise<RunRecord> {
       kind: 'usage',
       code: 'GONG-E181',
       what: `${directory} is not a run directory`,
-      why: 'it has neither manifest.json nor history.jsonl nor cluster.jsonl',
-      fix: 'name a directory that gong run has written, such as results/latest; gong ls lists them',
+      why: 'it contains none of manifest.json, history.jsonl and cluster.jsonl',
+      fix: 'pass a directory written by gong run, such as results/latest; gong ls lists them',
     });
   }
   const manifest = await readManifest(manifestPath).catch((error: unknown) => {
@@ -70,9 +69,9 @@ export async function readRunRecord(directory: string): Promise<RunRecord> {
     throw new UserError({
       kind: 'usage',
       code: 'GONG-E181',
-      what: `${directory} holds a simulated run, of which there are no reports`,
-      why: `it has ${SCHEDULE}, and neither manifest.json nor cluster.jsonl`,
-      fix: `gong sim --schedule ${join(directory, SCHEDULE)} shows it again`,
+      what: `${directory} contains a simulated run, which has no reports`,
+      why: `it contains ${SCHEDULE}, but neither manifest.json nor cluster.jsonl`,
+      fix: `gong sim --schedule ${join(directory, SCHEDULE)} replays the run`,
     });
   }
   const historyBytes = await stat(history).then(
@@ -83,7 +82,7 @@ export async function readRunRecord(directory: string): Promise<RunRecord> {
     missing.push(
       wasHistoryRemoved(paths)
         ? 'the history was removed after the run: gong nightly does not keep history.jsonl of a run that passed'
-        : 'there is no history.jsonl: no client ever began',
+        : 'there is no history.jsonl: no client started',
     );
   }
   const verdict = await readVerdict(paths);
@@ -116,7 +115,7 @@ function measuredOf(stored: StoredStatistics | undefined): Pick<RunFacts, 'stati
 type ClusterFacts = Pick<RunFacts, 'faults' | 'gateFailures' | 'exits' | 'outcome'>;
 
 async function readCluster(path: string, missing: string[]): Promise<ClusterFacts> {
-  // By number: a run that failed while it saved writes its faults once more.
+  // Faults are keyed by number, because a run that fails while saving writes them twice.
   const faults = new Map<number, FaultRecord>();
   const gates = new Map<string, GateFailure>();
   const exits: NodeExit[] = [];
@@ -137,10 +136,10 @@ async function readCluster(path: string, missing: string[]): Promise<ClusterFact
       }
     }
     if (outcome === undefined) {
-      missing.push('cluster.jsonl has no outcome: Gong was ended before it could say how it went');
+      missing.push('cluster.jsonl has no outcome: Gong was terminated before the run finished');
     }
   } catch (error) {
-    missing.push(`cluster.jsonl cannot be read to its end: ${reasonOf(error)}`);
+    missing.push(`cluster.jsonl cannot be read completely: ${reasonOf(error)}`);
   }
   return { faults: [...faults.values()], gateFailures: [...gates.values()], exits, outcome };
 }

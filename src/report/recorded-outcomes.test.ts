@@ -23,7 +23,10 @@ function historyText(writeEnds: 'ok' | 'info' | undefined): string {
     .join('');
 }
 
-/** Stores the verdict without the recorded outcomes of weak operations. @returns the full one */
+/**
+ * Stores the verdict without the recorded outcomes of weak operations, and returns the full
+ * verdict.
+ */
 async function storeWithoutOutcomes({ paths }: SampleRun, text: string): Promise<JudgeVerdict> {
   writeFileSync(paths.history, text);
   const { verdict } = await judgeFile(paths.history);
@@ -47,8 +50,8 @@ test.each(['ok', 'info', undefined] as const)(
     expect((await readRunRecord(run.paths.root)).verdict).toEqual(verdict);
     expect(explain(verdict)).toContain(
       writeEnds === 'ok'
-        ? 'write 6, process 0, 0.000 s to 0.001 s, line 1 [the proof does not need its result]'
-        : 'write 6 (outcome unknown), process 0, 0.000 s never completed, line 1 [at any time',
+        ? 'line 1 [result not needed for the proof]'
+        : 'line 1 [may take effect',
     );
   },
 );

@@ -43,7 +43,10 @@ function lacksOutcome({ isWeak, isOwn, recordedReturnIndex }: ReportedPart): boo
   return isWeak && !isOwn && recordedReturnIndex === undefined;
 }
 
-/** The completions of operations, by id; null for one that is pending at the end of the history. */
+/**
+ * Returns the completions of operations by id, with null for an operation that is still pending at
+ * the end.
+ */
 async function readCompletions(
   history: string,
   ids: ReadonlySet<number>,

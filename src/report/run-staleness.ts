@@ -5,20 +5,20 @@ import { OPS_CSV_HISTORY_BYTES_MAX } from './ops-csv-bound.ts';
 import type { RunRecord } from './record.ts';
 
 export interface MeasuredRun {
-  /** Undefined: nothing was measured. */
+  /** Undefined if staleness was not measured. */
   readonly staleness: StalenessReport | undefined;
-  /** Why not, where it should have been. */
+  /** The reason why the measurement failed. */
   readonly problem?: string;
 }
 
 const NOTHING: MeasuredRun = { staleness: undefined };
 
-/** Several files tell of it, and it is measured once. */
+/** Several reports need the staleness, so it is cached per run. */
 const measured = new WeakMap<RunRecord, Promise<MeasuredRun>>();
 
 /**
- * Whether reports of this run tell how stale its reads were. To measure that, the whole history is held in memory: of a
- * larger one only `gong stale` does it, when somebody asks.
+ * Returns whether the reports of a run include staleness. Measuring it loads the whole history into
+ * memory, so larger histories need an explicit `gong stale`.
  */
 export function hasStaleness({ manifest, historyBytes = 0 }: RunRecord): boolean {
   const isSmall = historyBytes > 0 && historyBytes <= OPS_CSV_HISTORY_BYTES_MAX;

@@ -7,7 +7,7 @@ import { writeStaleCsv } from './stale-csv.ts';
 import { sampleRun } from './testing/sample-run.ts';
 import { writeReports } from './write.ts';
 
-test('stale.csv has a row for each stale read, with its node, that of the proof, and the fault', async () => {
+test('stale.csv has a row for each stale read with its node, proof line and fault', async () => {
   using run = await sampleRun({ isStale: true });
   await writeReports(await readRunRecord(run.paths.root), { opsCsvHistoryBytesMax: Infinity });
   const [header = '', row = '', ...others] = readFileSync(run.paths.staleCsv, 'utf8')
@@ -34,7 +34,7 @@ test('stale.csv has a row for each stale read, with its node, that of the proof,
   expect(others).toEqual([]);
 });
 
-test('text that a spreadsheet would take for a formula gets an apostrophe before it', async () => {
+test('stale.csv escapes text that a spreadsheet would treat as a formula', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'gong-stale-csv-'));
   try {
     const path = join(directory, 'stale.csv');

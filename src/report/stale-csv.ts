@@ -9,10 +9,13 @@ import { jsonCell, textCell } from './csv-cells.ts';
 import type { ReportFormat } from './format.ts';
 import { hasStaleness, measuredRun } from './run-staleness.ts';
 
-/** Columns of `stale.csv`. Times are nanoseconds since the run began, lines those of the history, from 1. */
+/**
+ * The columns of `stale.csv`. Times are nanoseconds since the start of the run, and history lines
+ * count from 1.
+ */
 const COLUMNS = [
   'line',
-  // stale, or why its value is none that was there: never-written, written-later, write-failed.
+  // `stale`, or the reason why the value is corrupt: never-written, written-later or write-failed.
   'what',
   'at_ns',
   'late_ns',
@@ -22,15 +25,15 @@ const COLUMNS = [
   'role',
   'term',
   'read_mode',
-  // In force while it was under way, with a blank between them.
+  // The faults that were active during the read, separated by spaces.
   'faults',
   'key',
-  // JSON, as in the history.
+  // Values are JSON, as in the history.
   'value',
   'newer_value',
   'newer_line',
   'proof_line',
-  // Guarantees to its own process that it broke, with a blank between them.
+  // The session guarantees that the read violated, separated by spaces.
   'broke',
 ] as const;
 
@@ -38,7 +41,7 @@ const ROWS_PER_PIECE = 10_000;
 
 export const staleCsv: ReportFormat = {
   name: 'stale.csv',
-  // Where the disk is bounded, nothing is written that can be had later.
+  // With a disk limit, files that can be generated later are skipped.
   isDue: (record, { opsCsvHistoryBytesMax }) => opsCsvHistoryBytesMax > 0 && hasStaleness(record),
   async write(path, record) {
     const { staleness, problem } = await measuredRun(record);
@@ -48,9 +51,9 @@ export const staleCsv: ReportFormat = {
 };
 
 /**
- * Writes each read that was stale, or whose value had never been there.
+ * Writes one row for each stale or corrupt read.
  *
- * @param plantedBug - of the nodes: a column of its own
+ * @param plantedBug - adds a column with this value
  * @throws UserError (`infrastructure`, GONG-E041)
  */
 export async function writeStaleCsv(
@@ -60,7 +63,7 @@ export async function writeStaleCsv(
 ): Promise<void> {
   const [title, mark] = plantedBug === undefined ? [[], []] : [['planted_bug'], [plantedBug]];
   const reads = [...(staleness?.stale ?? []), ...(staleness?.corrupt ?? [])];
-  // oxlint-disable-next-line require-await -- the writer takes its time between the pieces
+  // oxlint-disable-next-line require-await -- the writer requires an async iterable
   async function* text(): AsyncGenerator<string> {
     yield stringify([[...COLUMNS, ...title]]);
     for (let at = 0; at < reads.length; at += ROWS_PER_PIECE) {

@@ -1,7 +1,7 @@
 import { writeSummaryCsv } from '../results/summary.ts';
 import type { ReportFormat } from './format.ts';
 
-/** What a run writes at its end, once more: for one that was interrupted, or is older. */
+/** Regenerates `summary.csv`, for example for an interrupted or older run. */
 export const summaryCsv: ReportFormat = {
   name: 'summary.csv',
   isDue: ({ statistics }) => statistics !== undefined,

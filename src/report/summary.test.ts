@@ -25,7 +25,7 @@ const THRESHOLDS = [
   },
 ];
 
-test('the summary of a failed run, whole', async () => {
+test('the Markdown summary of a failed run matches the golden file', async () => {
   const record = await recordOf({
     isStale: true,
     gateFailures: [{ gate: 'enough-cas', sentence: 'expected 5 ok operations of cas, saw 0' }],
@@ -36,7 +36,7 @@ test('the summary of a failed run, whole', async () => {
   );
 });
 
-test('nodes in containers are told as such', async () => {
+test('the summary says when nodes ran in containers', async () => {
   const record = await recordOf({});
   const { manifest } = record;
   if (manifest === undefined) throw new Error('the sample has a manifest');
@@ -46,7 +46,7 @@ test('nodes in containers are told as such', async () => {
   );
 });
 
-test('how stale reads were is told for each node, where the run knows', async () => {
+test('the summary shows staleness per node if the workload recorded it', async () => {
   const watch = new StalenessWatch();
   for (const version of [1, 2, 3]) watch.wrote('k', version, version * 1e9);
   watch.read({ key: 'k', version: 3, node: 'n1', invokedNs: 4e9 });
@@ -61,10 +61,10 @@ test('how stale reads were is told for each node, where the run knows', async ()
   );
   expect(summary).toMatch(/\| n1 +\| +1 \| +0 \| +- \|/);
   expect(summary).toMatch(/\| n2 +\| +1 \| +100\.0 % \| +2\.00 s \|.* 2 \|/);
-  expect(summaryMarkdown(record)).not.toContain('How stale reads were');
+  expect(summaryMarkdown(record)).not.toContain('## Stale reads');
 });
 
-test('the golden summary is aligned for a terminal of 100 columns, but for sentences', () => {
+test('the table in the golden summary is aligned and narrower than 100 columns', () => {
   const lines = readFileSync(join(import.meta.dirname, 'testdata/summary.md.golden'), 'utf8').split(
     '\n',
   );
@@ -74,11 +74,11 @@ test('the golden summary is aligned for a terminal of 100 columns, but for sente
   expect(rows[0]?.length).toBeLessThan(100);
 });
 
-test('nothing from a history is Markdown, HTML or a terminal sequence', async () => {
+test('the summary escapes Markdown, HTML and terminal sequences from the history', async () => {
   const summary = summaryMarkdown(
     await recordOf({ isStale: true, key: NASTY, gateFailures: [{ gate: 'g', sentence: NASTY }] }),
   );
-  // Outside of code blocks, where nothing but the fence means anything.
+  // Code blocks are removed, because only the fence has a meaning inside them.
   const prose = summary.replaceAll(/^(`{3,})[a-z]*\n[\s\S]*?\n\1$/gm, '');
   expect(prose).not.toMatch(/(?<!\\)<b>/);
   expect(prose).toContain(String.raw`\|\``);
@@ -95,22 +95,22 @@ test.each([
   ['p99(read) < 50ms', 'p99(read) < 50ms'],
   ['a_b _c_', String.raw`a_b \_c\_`],
   ['one\r\ntwo\u001B[2J', 'one two\uFFFD\\[2J'],
-])('%j is written %j', (text, written) => {
+])('Markdown escaping turns %j into %j', (text, written) => {
   expect(plain(text)).toBe(written);
 });
 
-test('a fence is longer than any inside', () => {
+test('a code fence is longer than any backtick run in its content', () => {
   const [open, , close] = fenced(['a ````` b']);
   expect(open).toBe('``````text');
   expect(close).toBe('``````');
 });
 
-test('a pipe in a cell does not make another column', () => {
+test('a pipe in a table cell does not add a column', () => {
   const rows = table(['a', 'b'], [['x|y', '1']]);
   expect(rows.at(-1)?.split(/(?<!\\)\|/)).toHaveLength(4);
 });
 
-test('however broken the store and however long its keys, the page stays far below 1 MiB', async () => {
+test('the summary stays far below 1 MiB despite many failures and very long keys', async () => {
   const record = await recordOf({ isStale: true, key: 'x'.repeat(1_000_000) });
   const { verdict, faults } = record;
   if (verdict === undefined) throw new Error('the sample has a verdict');
@@ -130,7 +130,7 @@ test('however broken the store and however long its keys, the page stays far bel
     gateFailures: times(1_000, [{ gate: long, sentence: long }]),
   });
   expect(Buffer.byteLength(summary)).toBeLessThan(300_000);
-  expect(summary).toContain('more keys that failed');
+  expect(summary).toContain('more failed keys');
   expect(summary).toContain('… and 4900 more');
 });
 
@@ -142,7 +142,7 @@ test('an annotation of a violation names key, operation, node and fault', async 
   expect(others).toEqual([]);
 });
 
-test('a node in a loop of crashes is told in a bounded way, with what it said last', async () => {
+test('the summary of a crash loop lists a bounded number of crashes with their last log lines', async () => {
   const { exits: _none, ...record } = await recordOf({ outcome: { exit: 6 } });
   const lastLines = ['```', `panic ${NASTY}`];
   const exits = Array.from({ length: 500 }, (_, i) => {
@@ -150,7 +150,7 @@ test('a node in a loop of crashes is told in a bounded way, with what it said la
   });
   const summary = summaryMarkdown({ ...record, exits });
   expect(summary).toContain('(exit 6, node crashed)');
-  expect(summary).toContain('node n3 ended by itself at 2.000 s: exit 0.');
+  expect(summary).toContain('node n3 exited unexpectedly at 2.000 s: exit 0.');
   expect(summary).toContain('… and 480 more.');
   expect([...summary.matchAll(/^panic /gm)]).toHaveLength(5);
   expect(githubAnnotations({ ...record, exits })[0]).toMatch(
@@ -162,7 +162,7 @@ test('a run that passed has no annotations', async () => {
   expect(githubAnnotations(await recordOf({}))).toEqual([]);
 });
 
-test('gates, thresholds, errors and what is undecided are annotated, and nothing gets out of its line', async () => {
+test('sanity checks, thresholds and errors become single-line annotations', async () => {
   const record = await recordOf({
     key: NASTY,
     gateFailures: [{ gate: 'a:b,c', sentence: `100%\n${NASTY}` }],
@@ -179,7 +179,7 @@ test('gates, thresholds, errors and what is undecided are annotated, and nothing
   expect(said[1]).toContain('100%25%0A');
 });
 
-test('of very many annotations the first ones are shown, and the others counted', async () => {
+test("annotations beyond GitHub's limit of ten are replaced by a count", async () => {
   const record = await recordOf({
     gateFailures: Array.from({ length: 30 }, (_, i) => ({ gate: `g${i}`, sentence: 's' })),
   });

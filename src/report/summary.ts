@@ -24,7 +24,7 @@ import { describeThreshold, thresholdsOf } from './thresholds.ts';
 import { culprits } from '../results/verdict.ts';
 import { isolationText } from './isolation/text.ts';
 
-/** GitHub takes 1 MiB for a step: far less is read by anybody. */
+/** These limits keep the summary readable and far below GitHub's limit of 1 MiB per step. */
 const FAILURES_MAX = 10;
 const FAULTS_MAX = 100;
 const GATES_MAX = 50;
@@ -37,8 +37,8 @@ export const summary: ReportFormat = {
 };
 
 /**
- * The result on a page, as Markdown (GitHub's job summary) that reads well in a terminal
- * too. Bounded, whatever the store answered.
+ * Formats a run as Markdown for GitHub's job summary. Its size is bounded, whatever the store
+ * returned.
  */
 export function summaryMarkdown(record: RunRecord, measuredReads?: StalenessReport): string {
   const sections = [
@@ -62,10 +62,10 @@ export function summaryMarkdown(record: RunRecord, measuredReads?: StalenessRepo
 function headline(record: RunRecord): readonly string[] {
   const { verdict, outcome, manifest } = record;
   const said = verdict === undefined ? 'NO VERDICT' : verdictHeadline(verdict);
-  const known = outcome?.expectations?.excuses === true ? ', as known' : '';
+  const known = outcome?.expectations?.excuses === true ? ', known failure' : '';
   const exit =
     outcome === undefined
-      ? 'it did not reach its end'
+      ? 'the run did not finish'
       : `exit ${outcome.exit}, ${meaningOfExit(outcome.exit)}`;
   const lines = [`# Gong: ${plain(said)}${known} (${exit})`];
   if (manifest?.plantedBug !== undefined) {
@@ -80,15 +80,13 @@ function headline(record: RunRecord): readonly string[] {
       `${plain(workload)} on ${nodes} ${plain(target)} nodes${where} for ${option('duration')}, ` +
         `reads ${option('readMode')}, nemesis ${option('nemesis')}, seed ${plain(seed)}.`,
       `Tested ${plain(formatProgram(manifest))}.`,
-      `Begun ${plain(startedAt)}; Gong ${plain(gong)}, Node ${plain(node)}.`,
+      `Started ${plain(startedAt)}; Gong ${plain(gong)}, Node ${plain(node)}.`,
     );
   }
   if (verdict !== undefined && verdict.transactions === undefined) {
     const { keys, completed, crashed, model } = verdict;
     lines.push(
-      `Model ${plain(model)}: ${completed} operations completed, ${crashed} with unknown outcome; ` +
-        `${keys.total} ${keys.total === 1 ? 'key' : 'keys'}: ${keys.valid} valid, ` +
-        `${keys.invalid} invalid, ${keys.unknown} unknown.`,
+      `Model ${plain(model)}: ${completed} operations completed, ${crashed} with unknown ` + `outcome; ${plural(keys.total, 'key')}: ${keys.valid} valid, ${keys.invalid} invalid, ` + `${keys.unknown} unknown.`,
     );
   }
   return lines;
@@ -108,7 +106,7 @@ function failures({ verdict }: RunRecord): readonly string[] {
     ];
   }
   if (verdict === undefined || verdict.keys.invalid === 0) return [];
-  const lines = ['## What failed'];
+  const lines = ['## Failed keys'];
   for (const { key, operation, node, faults, sentence } of culprits(verdict).slice(
     0,
     FAILURES_MAX,
@@ -122,21 +120,21 @@ function failures({ verdict }: RunRecord): readonly string[] {
     );
   }
   const more = verdict.keys.invalid - Math.min(FAILURES_MAX, verdict.failures.length);
-  if (more > 0) lines.push('', `… and ${more} more ${more === 1 ? 'key' : 'keys'} that failed.`);
+  if (more > 0) lines.push('', `… and ${plural(more, 'more failed key')}.`);
   const { total } = verdict.stale;
-  if (total > 0) lines.push('', `Stale reads, by proof: ${total}.`);
+  if (total > 0) lines.push('', `Proven stale reads: ${total}.`);
   return lines;
 }
 
 function crashes({ exits }: RunRecord): readonly string[] {
   const { told, more } = crashesOf(exits);
   if (told.length === 0) return [];
-  const lines = ['## Nodes that crashed'];
+  const lines = ['## Node crashes'];
   for (const { node, sentence, lastLines } of told) {
     lines.push('', `${plain(sentence)}.`);
     if (lastLines === undefined) continue;
-    if (lastLines.length === 0) lines.push('It had said nothing.');
-    else lines.push(`Its last lines, of \`logs/${node}.log\`:`, '', ...fenced(lastLines));
+    if (lastLines.length === 0) lines.push('Its log is empty.');
+    else lines.push(`Last lines of \`logs/${node}.log\`:`, '', ...fenced(lastLines));
   }
   if (more > 0) lines.push('', `… and ${more} more.`);
   return lines;
@@ -153,14 +151,14 @@ function expectations({ outcome }: RunRecord): readonly string[] {
 function gates({ gateFailures, outcome }: RunRecord): readonly string[] {
   const kept = outcome?.gatesKept.length ?? 0;
   if (gateFailures.length === 0) {
-    return kept === 0 ? [] : ['## Gates', '', `All ${kept} gates kept.`];
+    return kept === 0 ? [] : ['## Sanity checks', '', `${plural(kept, 'sanity check')} passed.`];
   }
   const said = gateFailures.map(({ gate, sentence }) => `${gate}: ${sentence}`);
   return [
-    '## Gates: this run proved nothing',
+    '## Sanity checks failed: this run proved nothing',
     '',
     ...bounded(said, GATES_MAX).map((line) => `- ${line}`),
-    ...(kept === 0 ? [] : ['', `${kept} others kept.`]),
+    ...(kept === 0 ? [] : ['', `${plural(kept, 'other check')} passed.`]),
   ];
 }
 
@@ -179,7 +177,7 @@ function problems({ exits, outcome, verdict }: RunRecord): readonly string[] {
   if (more > 0) lines.push(`… and ${more} more keys that were not decided`);
   if (lines.length === 0) return [];
   const said = bounded(lines, GATES_MAX * 2).map((line) => `- ${line}`);
-  return ['## What went wrong beside', '', ...said];
+  return ['## Other problems', '', ...said];
 }
 
 function measured({ statistics, load }: RunRecord): readonly string[] {
@@ -187,32 +185,29 @@ function measured({ statistics, load }: RunRecord): readonly string[] {
   const { operations, okPerSecond, unavailability } = statistics;
   const errors = summarizeErrors(statistics.counts);
   return [
-    '## What was measured',
+    '## Measurements',
     '',
     ...table(
       ['operation', 'outcome', 'count', 'per s', 'p50', 'p90', 'p99', 'max'],
       statistics.rows.slice(0, ROWS_MAX).map(latencyCells),
     ),
     '',
-    `${operations.ok} ok, ${operations.fail} fail, ${operations.info} info; ` +
-      `${Math.round(okPerSecond)} ok/s. Nothing succeeded for ` +
-      `${formatDuration(unavailability.durationNs)} at most, from ` +
-      `${formatInstant(unavailability.startNs)}.`,
+    `${operations.ok} ok, ${operations.fail} fail, ${operations.info} info; ` + `${Math.round(okPerSecond)} ok/s. Longest unavailability: ` + `${formatDuration(unavailability.durationNs)}, from ` + `${formatInstant(unavailability.startNs)}.`,
     ...(errors === undefined ? [] : [`Errors: ${plain(errors)}.`]),
     ...describeLoad(load),
   ];
 }
 
-/** Of an open loop: whether it was what was asked for. */
+/** Compares the requested and the achieved rate of an open-loop load. */
 function describeLoad(load: RunRecord['load']): readonly string[] {
   if (load === undefined || load.askedPerSecond === null) return [];
   const { askedPerSecond, startedPerSecond, neverStarted } = load;
   const short =
     neverStarted === 0
       ? ''
-      : `; ${neverStarted} operations were due and never started, and no latency has them`;
+      : `; ${neverStarted} scheduled operations never started and are missing from the latencies`;
   return [
-    `Asked for ${askedPerSecond.toFixed(1)}/s, ${startedPerSecond.toFixed(1)}/s were started${short}.`,
+    `Requested ${askedPerSecond.toFixed(1)}/s, started ${startedPerSecond.toFixed(1)}/s${short}.`,
   ];
 }
 
@@ -227,21 +222,21 @@ function latencyCells({ f, outcome, perSecond, latency }: LatencyRow): readonly 
   ];
 }
 
-/** By the history, whatever the workload. */
+/** Formats the staleness measured from the history, which works for any workload. */
 function staleReads(report: StalenessReport): readonly string[] {
   const { headline, header, rows, sentences, worst } = describeStaleReads(report);
-  const title = ['## How stale reads were', '', `${plain(headline)}.`];
+  const title = ['## Stale reads', '', `${plain(headline)}.`];
   if (rows.length === 0 || !hasAnomalies(report)) return title;
   const said = [...sentences, ...worst].map((line) => `- ${plain(line)}`);
-  return [...title, '', ...table(header, rows), '', ...said, '', 'Each of them: `stale.csv`.'];
+  return [...title, '', ...table(header, rows), '', ...said, '', 'All stale reads are listed in `stale.csv`.'];
 }
 
-/** Where the workload tells how old each read was. */
+/** Formats the staleness that the workload itself recorded. */
 function staleness({ statistics }: RunRecord): readonly string[] {
   const said = describeStaleness(statistics?.staleness ?? []).flatMap(
     ({ sentence, header, rows }) => ['', `${plain(sentence)}.`, '', ...table(header, rows)],
   );
-  return said.length === 0 ? [] : ['## How stale reads were', ...said];
+  return said.length === 0 ? [] : ['## Stale reads', ...said];
 }
 
 function thresholds({ statistics }: RunRecord): readonly string[] {
@@ -266,14 +261,14 @@ function again({ manifest, verdict, historyBytes }: RunRecord): readonly string[
     }
     if (historyBytes !== undefined) commands.push('npx gong check DIR    # DIR: this directory');
     lines.push(
-      '## See it again',
+      '## Reproduce',
       '',
-      'The same plan of faults and the same operations; what they meet differs from run to run.',
+      'This repeats the same fault plan and operations. Timing differs from run to run.',
       '',
       ...fenced(commands, 'sh'),
     );
     if (verdict?.valid === false) {
-      lines.push('', 'The explanation, and the history of each failed key alone: `failure/`.');
+      lines.push('', '`failure/` contains the explanation and the history of each failed key.');
     }
   }
   const note = opsCsvNote(historyBytes);
@@ -283,10 +278,10 @@ function again({ manifest, verdict, historyBytes }: RunRecord): readonly string[
 
 function missing(record: RunRecord): readonly string[] {
   if (record.missing.length === 0) return [];
-  return ['## What is missing', '', ...record.missing.map((line) => `- ${plain(line)}`)];
+  return ['## Missing data', '', ...record.missing.map((line) => `- ${plain(line)}`)];
 }
 
-/** Each as plain text; what is left out is counted. */
+/** Escapes the first `max` lines and counts the rest. */
 function bounded(lines: readonly string[], max: number): readonly string[] {
   const shown = lines.slice(0, max).map((line) => plain(line));
   return lines.length <= max ? shown : [...shown, `… and ${lines.length - max} more`];

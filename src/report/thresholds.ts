@@ -1,13 +1,13 @@
 import type { RunStatisticsSnapshot, ThresholdResult } from '../analysis/statistics/snapshot.ts';
 
-/** In the order of the command line. */
+/** Returns the threshold results in command-line order. */
 export function thresholdsOf(
   statistics: RunStatisticsSnapshot | undefined,
 ): readonly ThresholdResult[] {
   return statistics?.thresholds ?? [];
 }
 
-/** `kept    p99(read) < 50ms: p99(read) 41 ms`. */
+/** Formats a result such as `passed  p99(read) < 50ms: p99(read) 41 ms`. */
 export function describeThreshold({ text, shown, kept }: ThresholdResult): string {
-  return `${kept ? 'kept  ' : 'BROKEN'}  ${text}: ${shown}`;
+  return `${kept ? 'passed' : 'BROKEN'}  ${text}: ${shown}`;
 }

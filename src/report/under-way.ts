@@ -2,13 +2,13 @@ import { stat } from 'node:fs/promises';
 import { formatDuration } from '../lib/duration.ts';
 import type { RunRecord } from './record.ts';
 
-/** A run that says nothing for so long has ended without a word, or is being judged for long. */
+/** A run that writes nothing for this long has died, or is in a long check. */
 const SILENT_MS_MAX = 60_000;
 
 /**
- * Whether a run seems to go on: it has not said how it ended, and wrote something of late.
+ * Detects a run in progress: one without an outcome that has written recently.
  *
- * @returns how long ago it wrote, for people; undefined when it does not go on
+ * @returns the formatted time since its last write; undefined if the run is not in progress
  */
 export async function lastHeardOf({ outcome, paths }: RunRecord): Promise<string | undefined> {
   if (outcome !== undefined) return undefined;

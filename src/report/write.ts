@@ -9,13 +9,13 @@ import { staleCsv } from './stale-csv.ts';
 import { summaryCsv } from './summary-csv.ts';
 import { summary } from './summary.ts';
 
-/** What every run directory gets, in the order of writing. */
+/** The report files of a run directory, in the order of writing. */
 const FORMATS: readonly ReportFormat[] = [junit, summary, summaryCsv, staleCsv, opsCsv, reportPage];
 
 export interface WrittenReports {
-  /** By their names in the directory, in the order of writing. */
+  /** The names of the written files, in order. */
   readonly files: readonly string[];
-  /** What could not be told in full, one sentence each. */
+  /** One explanation for each incomplete file. */
   readonly problems: readonly string[];
 }
 
@@ -32,7 +32,7 @@ export async function writeReports(
     const { name } = format;
     const problem = await format.write(join(record.paths.root, name), record, options);
     files.push(name);
-    if (problem !== undefined) problems.push(`${name} ends early: ${problem}`);
+    if (problem !== undefined) problems.push(`${name} is incomplete: ${problem}`);
   }
   return { files, problems };
 }

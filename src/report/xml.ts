@@ -1,18 +1,18 @@
-/** An element: its attributes in order, then its text or its children. */
+/** An XML element with attributes and either text or children. */
 export interface XmlElement {
   readonly name: string;
-  /** Those that are undefined are left out. */
+  /** Undefined attributes are omitted. */
   readonly attributes?: Readonly<Record<string, string | number | undefined>>;
   readonly text?: string;
   readonly children?: readonly XmlElement[];
 }
 
-/** A whole document, UTF-8, indented by two spaces; text is written as it is, white space included. */
+/** Serializes a UTF-8 document, indented by two spaces. Whitespace in text is preserved. */
 export function writeXml(root: XmlElement): string {
   return `<?xml version="1.0" encoding="UTF-8"?>\n${element(root, '')}`;
 }
 
-/** One element without the XML declaration, to stand inside another document. */
+/** Serializes an element without the XML declaration, for embedding in another document. */
 export function writeElement(root: XmlElement): string {
   return element(root, '');
 }
@@ -47,13 +47,13 @@ function elementText(text: string): string {
 }
 
 function attributeText(text: string): string {
-  // White space other than blanks would be read as blanks.
+  // A parser would normalize tabs and line breaks in an attribute to spaces.
   return allowed(text)
     .replaceAll(/[&<>"]/g, (character) => ENTITIES[character] ?? character)
     .replaceAll(/[\t\n\r]/g, (character) => `&#${character.charCodeAt(0)};`);
 }
 
-/** XML 1.0 has no way at all to write these: lone surrogates, most control characters, U+FFFE/F. */
+/** XML 1.0 cannot represent lone surrogates, most control characters, U+FFFE or U+FFFF. */
 // oxlint-disable-next-line no-control-regex -- control characters are what it is about
 const FORBIDDEN = /[\u0000-\u0008\u000B\u000C\u000E-\u001F\uFFFE\uFFFF]/g;
 

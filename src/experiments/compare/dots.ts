@@ -3,7 +3,7 @@ import { median } from './comparison-report.ts';
 import type { ComparedMetric } from './metrics.ts';
 import { Html, html } from '../../report/html/html.ts';
 
-/** The runs of one variant, or of one combination. */
+/** The runs of one variant or one sweep combination. */
 export interface DotRow {
   readonly name: string;
   readonly runs: readonly { readonly about: string; readonly value: number }[];
@@ -14,9 +14,10 @@ const ROW = 26;
 const EDGE = 10;
 
 /**
- * All runs as dots, one row for each variant, with a line at the median: on one scale, which begins at 0.
+ * Draws a dot plot with one row per variant and a line at each median. All rows share a scale that
+ * starts at 0.
  *
- * @param last - one more row of the table
+ * @param last - an extra table row
  */
 export function dotsOf(
   metric: ComparedMetric,
@@ -64,7 +65,9 @@ export function dotsOf(
   </table>`;
 }
 
-/** How the second variant compares with the first: a point and its interval around "equal". */
+/**
+ * Draws the ratio of the second variant to the first, with its confidence interval, centred on 1.
+ */
 export function intervalOf(ratio: {
   readonly ratio: number | null;
   readonly low: number | null;
@@ -72,12 +75,12 @@ export function intervalOf(ratio: {
 }): Html | null {
   const { ratio: middle, low, high } = ratio;
   if (middle === null || low === null || high === null) return null;
-  // Half and double are equally far from equal.
+  // The scale is logarithmic, so half and double are equally far from the centre.
   const furthest = Math.max(Math.log(1.1), Math.abs(Math.log(low)), Math.abs(Math.log(high)));
   const x = (value: number): string =>
     (WIDTH / 2 + (Math.log(value) / furthest) * (WIDTH / 2 - EDGE)).toFixed(1);
   return html`<svg viewBox="0 0 ${WIDTH} ${ROW}" width="${WIDTH}" height="${ROW}" role="img">
-    <title>the interval of the difference; the upright line is: no difference</title>
+    <title>confidence interval of the difference; the vertical line means no difference</title>
     <line class="axis" x1="${WIDTH / 2}" x2="${WIDTH / 2}" y1="0" y2="${ROW}" />
     <line class="median" x1="${x(low)}" x2="${x(high)}" y1="${ROW / 2}" y2="${ROW / 2}" />
     <circle cx="${x(middle)}" cy="${ROW / 2}" r="5" />

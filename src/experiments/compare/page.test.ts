@@ -7,16 +7,16 @@ import { runsCsv } from './runs-csv.ts';
 
 const result = compared({ times: 0.8, pairs: 20, names: ['old', NASTY] });
 
-test('the page shows every run as a dot, and names of variants as text', () => {
+test('the comparison page shows every run as a dot and escapes variant names', () => {
   const page = comparisonPage(result, decideComparison(result, []));
-  // 20 runs of each variant, and one dot for the difference.
+  // There are 20 runs of each variant and one dot for the difference.
   expect(page.match(/<circle/g)).toHaveLength(41);
   expect(page).toContain('pair 20: ');
   expect(page).not.toContain('<b>');
   expect(page).not.toContain('<script');
 });
 
-test('a spreadsheet takes the name of a variant for a text, and never for a formula', () => {
+test('the runs CSV escapes a variant name that a spreadsheet would treat as a formula', () => {
   const metrics = [result.report.primary.metric];
   const [header, first, second] = runsCsv(result.names, metrics, result.runs).split('\n');
   expect(header).toBe(

@@ -46,7 +46,9 @@ export function staticPage(title: string, body: Html): string {
   return text;
 }
 
-/** `comparison.html`: all runs as dots, and the intervals of the differences. */
+/**
+ * Renders `comparison.html`: a dot plot of all runs and the confidence interval of each difference.
+ */
 export function comparisonPage(result: ComparisonResult, outcome: SetOutcome): string {
   const { primary, others } = result.report;
   const parts = [primary, ...others].map((one) => {

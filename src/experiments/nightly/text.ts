@@ -11,7 +11,9 @@ const RUNS_TOLD = 5;
 const CELLS_TOLD = 200;
 const PROBLEMS_TOLD = 50;
 
-/** The night on a page, as Markdown (GitHub's job summary) that reads well in a terminal, too. */
+/**
+ * Formats a nightly run as Markdown for GitHub's job summary. It is also printed to the terminal.
+ */
 export function nightMarkdown(result: NightResult): string {
   const sections = [
     headline(result),
@@ -26,12 +28,11 @@ function headline(result: NightResult): readonly string[] {
   const { findings, suite, startedAt, exit, seconds, cells: all } = result;
   const runs = all.reduce((sum, cell) => sum + cell.runs, 0);
   const ran = all.filter((cell) => cell.runs > 0).length;
-  const found = findings.length === 0 ? 'nothing found' : count(findings.length, 'finding');
+  const found = findings.length === 0 ? 'nothing found' : plural(findings.length, 'finding');
   return [
     `# ${plain(`${suite}, ${startedAt.slice(0, 10)}`)}: ${found}`,
     '',
-    `${count(runs, 'run')} of ${ran} of ${count(all.length, 'combination')} in ${minutes(seconds)}; ` +
-      `exit ${exit}, ${meaningOfExit(exit)}.`,
+    `${plural(runs, 'run')} covering ${ran} of ${plural(all.length, 'combination')} in ` + `${minutes(seconds)}; exit ${exit}, ${meaningOfExit(exit)}.`,
     '',
     ...outcomeMarkdown(result),
     describePower(result),
@@ -42,7 +43,10 @@ function headline(result: NightResult): readonly string[] {
   ];
 }
 
-/** One line for each crash of the store in a self-test run. */
+/**
+ * Returns one line for each store crash in a self-test run. The lines are also JUnit test case
+ * names.
+ */
 export function describeCrashes({ controlCrashes = [] }: NightResult): readonly string[] {
   return controlCrashes.map(
     ({ cell, seed, crash = 'a node crashed', directory = 'no directory' }) =>
@@ -50,34 +54,34 @@ export function describeCrashes({ controlCrashes = [] }: NightResult): readonly 
   );
 }
 
-/** One line for each system that was tested, with its version. */
+/** Returns one line for each tested system, with its version. */
 export function describePrograms({ programs = [] }: NightResult): readonly string[] {
   return programs.map(
     (program) => `Target ${program.target}: ${formatProgram({ target: program.target, program })}`,
   );
 }
 
-/** States which planted bugs the night found, and the limits of that self-test. */
+/** Describes how many planted bugs the self-tests detected, and the limits of that result. */
 export function describePower(result: NightResult): string {
   const { exit, controls, earlierControls: earlier, findings, blind, cells: own } = result;
   if (own.length === 0 && exit === EXIT.pass)
-    return 'Nothing to do: the suite has fewer combinations than machines.';
-  if (blind !== null) return `This night proved nothing: ${blind}.`;
+    return 'Nothing to do: the suite has fewer combinations than shards.';
+  if (blind !== null) return `This nightly run proved nothing: ${blind}.`;
   const { planted, found } = controls;
   if (planted === 0) {
     const limits = describeLimits(result);
     if (findings.length > 0)
       return ['The findings show that the suite can detect a bug.', ...limits].join(' ');
     if (limits.length > 0) return limits.join(' ');
-    return 'No bug was planted, so the detection power of this night is unknown.';
+    return 'No bug was planted, so the detection rate of this nightly run is unknown.';
   }
-  const green = exit === EXIT.pass ? 'Green, and it ' : 'It ';
+  const green = exit === EXIT.pass ? 'Passed. ' : '';
   const all = { count: found + earlier.found, of: planted + earlier.planted };
-  const over = earlier.planted === 0 ? '' : `; over all nights ${all.count} of ${all.of}`;
+  const over = earlier.planted === 0 ? '' : `; over all nightly runs ${all.count} of ${all.of}`;
   const { low, high } = shareInterval(all);
-  const interval = `${Math.round(low * 100)} to ${Math.round(high * 100)} % of such bugs, with 95 % confidence`;
+  const interval = `detection rate ${Math.round(low * 100)} to ${Math.round(high * 100)} %, 95 % confidence interval`;
   return [
-    `${green}would have seen ${found} of ${count(planted, 'planted bug')}${over} (${interval}).`,
+    `${green}Self-tests detected ${found} of ${plural(planted, 'planted bug')}${over} (${interval}).`,
     ...describeLimits(result),
   ].join(' ');
 }
@@ -90,15 +94,15 @@ function describeLimits(result: NightResult): readonly string[] {
     simulated = [],
     controlCrashes = [],
   } = result;
-  const crashed = `The store crashed in ${count(controlCrashes.length, 'self-test run')}, which a bug in the client cannot explain. Such a run counts as neither found nor missed.`;
+  const crashed = `The store crashed in ${plural(controlCrashes.length, 'self-test run')}, which a bug in the client cannot explain. Such a run counts as neither detected nor missed.`;
   const inClient = clientControls?.planted ?? 0;
   const which =
     inClient === controls.planted
       ? 'Every bug was'
       : `${inClient} of the ${controls.planted} ${inClient === 1 ? 'was' : 'were'}`;
-  const client = `${which} planted in the client: this tests recording and checking, and says nothing about the store's failover.`;
-  const simulator = `In simulated time, the search for a planted bug takes up to ${CONTROL_SEEDS} seeds.`;
-  const masked = `Not counted: ${count(maskedControls, 'self-test run')} whose violations the known failures excused. Such a bug can pass this suite.`;
+  const client = `${which} planted in the client, which tests recording and checking but not the store's failover.`;
+  const simulator = `A simulated self-test searches up to ${CONTROL_SEEDS} seeds for its planted bug.`;
+  const masked = `Not counted: ${plural(maskedControls, 'self-test run')} whose violations were excused as known failures. Such a bug can pass this suite.`;
   return [
     ...(inClient > 0 ? [client] : []),
     ...(simulated.length > 0 && inClient < controls.planted ? [simulator] : []),
@@ -123,10 +127,10 @@ function finding({ name, sentence, runs, again }: NightFinding): readonly string
       ? ['No command to reproduce this finding is available.']
       : [
           again.runs === 0
-            ? 'There was no time to run it again. This does:'
+            ? 'There was no time to try a reproduction. To try it:'
             : again.failed > 0
-              ? `This shows it again, in ${again.failed} of ${again.runs} runs ${again.how}:`
-              : `It did not come again in ${count(again.runs, 'run')} ${again.how}:`,
+              ? `Reproduced in ${again.failed} of ${again.runs} runs ${again.how}:`
+              : `Not reproduced in ${plural(again.runs, 'run')} ${again.how}:`,
           '',
           ...fenced([again.command], 'sh'),
         ]),
@@ -150,9 +154,7 @@ function cells({ cells: all }: NightResult): readonly string[] {
   return ['## Combinations', '', ...head, ...rows];
 }
 
-function count(number: number, what: string): string {
-  return `${number} ${what}${number === 1 ? '' : 's'}`;
-}
+
 
 function minutes(seconds: number): string {
   return seconds < 120 ? `${seconds} s` : `${Math.round(seconds / 60)} min`;

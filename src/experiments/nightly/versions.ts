@@ -7,10 +7,11 @@ import type { NightParts } from './night.ts';
 import { flagsOf } from './suite.ts';
 
 /**
- * Identifies what each combination tests. The files of a target are read once for all its combinations.
+ * Computes a version hash for each combination. A target's files are read once for all its
+ * combinations.
  *
- * @param cells - of all shards, so that every shard gets the same digest for a target
- * @param revision - of Gong
+ * @param cells - those of all shards, so that every shard gets the same digest for a target
+ * @param revision - the revision of Gong
  */
 export async function readVersions(
   cells: readonly Cell[],
@@ -23,7 +24,7 @@ export async function readVersions(
   }
   const buildOf = ({ simulated, target }: Cell): string | undefined =>
     simulated === undefined ? builds.get(target) : undefined;
-  // The default duration follows the budget, which may differ when a night is resumed.
+  // The default duration depends on the budget, which may differ when a nightly run is resumed.
   const versionOf = (cell: Cell): string =>
     digest([buildOf(cell) ?? revision, { ...cell.options, duration: undefined }]);
   return { versionOf, buildOf };

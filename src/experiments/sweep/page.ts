@@ -6,7 +6,7 @@ import type { SetOutcome } from '../outcome/outcome.ts';
 import { outcomeHtml } from '../outcome/render.ts';
 import { sentencesOf, type SweepResult } from './text.ts';
 
-/** `sweep.html`: all runs as dots, a row for each combination. */
+/** Renders `sweep.html`: a dot plot of all runs with one row per combination. */
 export function sweepPage(
   result: SweepResult,
   outcome: SetOutcome,

@@ -2,7 +2,7 @@ import type uPlot from 'uplot';
 import { colour } from './theme.ts';
 
 const FONT = '12px system-ui, sans-serif';
-/** The same for all charts: their times stand above each other. */
+/** All charts use the same left margin, so that their time axes line up. */
 const LEFT = 62;
 
 const STEPS_S = [
@@ -22,14 +22,14 @@ const STEPS_S = [
   ...[1, 2, 4, 6, 12, 24, 48, 120, 240].map((hours) => hours * 3600),
 ];
 
-/** `8 s`, and `1:30 h` where seconds would be long numbers. */
+/** Formats a tick as `8 s`, or as `1:30 h` for steps of a minute or more. */
 function instant(seconds: number, step: number): string {
   if (step < 60) return `${Number(seconds.toFixed(5))} s`;
   const minutes = Math.round(seconds / 60);
   return `${Math.floor(minutes / 60)}:${String(minutes % 60).padStart(2, '0')} h`;
 }
 
-/** The time below a chart, and what is beside it. */
+/** Returns the shared time axis and the given vertical axis. */
 export function axes(beside: uPlot.Axis): uPlot.Axis[] {
   const looks = {
     font: FONT,

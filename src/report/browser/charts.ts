@@ -2,7 +2,7 @@ import type { Charts } from './data.ts';
 import { h, section } from './dom.ts';
 import { TimeAxis } from './time-axis.ts';
 
-/** Latency, throughput and nodes over time with the faults above them, and the list of the faults. */
+/** Renders the charts of latency, throughput and node roles, and the list of faults. */
 export function timeCharts(charts: Charts | null): readonly HTMLElement[] {
   if (charts === null) return [];
   const time = new TimeAxis([{ charts }]);
@@ -19,7 +19,7 @@ export function timeCharts(charts: Charts | null): readonly HTMLElement[] {
     const list = charts.faults.map(({ number, evidence }) =>
       h('li', { id: `fault-${number}`, tabindex: -1 }, evidence),
     );
-    parts.push(section('faults', 'Faults, and what was seen of them', h('ul', {}, ...list)));
+    parts.push(section('faults', 'Faults and their observed effects', h('ul', {}, ...list)));
   }
   return parts;
 }

@@ -1,6 +1,9 @@
 import { button, h } from './dom.ts';
 
-/** A command that can be copied, or selected at a click where a browser lets nobody copy. */
+/**
+ * Renders a command with a copy button. If the browser denies clipboard access, the button only
+ * selects the text.
+ */
 export function commandLine(command: string): HTMLElement {
   const code = h('code', {}, command);
   const copy = button('Copy', `Copy the command: ${command.slice(0, 80)}`, () => {

@@ -1,29 +1,32 @@
 /**
- * What `report.html` shows, as it is embedded in the page: plain JSON. Texts are ready for people; the page puts
- * them in as text and nothing else. Times are nanoseconds since the run began.
+ * The JSON data that `report.html` embeds. Strings are already formatted, and the page inserts them
+ * only as text. Times are nanoseconds since the start of the run.
  */
 export interface PageData {
   readonly title: string;
-  /** `NOT LINEARIZABLE`. */
+  /** The verdict headline, such as `NOT LINEARIZABLE`. */
   readonly headline: string;
   readonly tone: Tone;
   /** The verdict in one sentence. */
   readonly sentence: string;
-  /** Of a run that goes on: this page is made anew again and again, until somebody follows the link. */
+  /** For a run in progress: the link that turns automatic reloading on or off. */
   readonly following?: { readonly text: string; readonly href: string };
-  /** What ran, where and when. */
+  /** Lines that describe the run's setup and totals. */
   readonly facts: readonly string[];
-  /** What a person asks of a run that failed; empty when nothing did. */
+  /** The standard questions about a violation, with answers; empty if the run has no violation. */
   readonly answers: readonly Answer[];
-  /** Of a run with transactions. The only markup here: Gong has escaped all text in it. */
+  /**
+   * The isolation report of a transaction run. It is the only markup in the data, and its text is
+   * already escaped.
+   */
   readonly isolationHtml?: string;
   readonly violations: readonly Violation[];
-  /** Failed keys that are not among the violations. */
+  /** The number of failed keys that `violations` omits. */
   readonly violationsLeftOut: number;
-  /** Gates, thresholds, crashes and what else there is to say. */
+  /** Sanity checks, thresholds, crashes and other results. */
   readonly findings: readonly Finding[];
   readonly charts: Charts | null;
-  /** Null where nothing was measured. */
+  /** Null if staleness was not measured. */
   readonly staleReads: StaleReads | null;
   readonly tables: readonly Table[];
   readonly settings: readonly Setting[];
@@ -31,24 +34,24 @@ export interface PageData {
   readonly files: readonly string[];
 }
 
-/** What the same page shows of several runs. */
+/** The data of the page that compares several runs. */
 export interface SideBySide {
   readonly title: string;
   readonly runs: readonly SideRun[];
-  /** A column for each run. */
+  /** A table with one column per run. */
   readonly figures: Table;
-  /** Only what differs. */
+  /** The settings that differ between the runs. */
   readonly settings: Table;
 }
 
 export interface SideRun {
   readonly name: string;
-  /** Where its own report is. */
+  /** The URL of the run's own report. */
   readonly href: string;
   readonly headline: string;
   readonly tone: Tone;
   readonly facts: readonly string[];
-  /** Times count from its first operation. */
+  /** Times count from the run's first operation. */
   readonly charts: Charts | null;
 }
 
@@ -57,7 +60,7 @@ export type Tone = 'good' | 'bad' | 'doubt';
 export interface Answer {
   readonly question: string;
   readonly answer: readonly string[];
-  /** Where in the page more of it is: `#violations`. */
+  /** A link to a section with details, such as `#violations`. */
   readonly more?: { readonly text: string; readonly href: string };
   readonly command?: string;
 }
@@ -71,27 +74,27 @@ export interface Finding {
 export interface Table {
   readonly title: string;
   readonly header: readonly string[];
-  /** The first cell names the row; the others are numbers. */
+  /** The first cell of each row is its label, and the others are numbers. */
   readonly rows: readonly (readonly string[])[];
   readonly note?: string;
 }
 
-/** How stale the reads of the whole history were. */
+/** The staleness of the reads in the whole history. */
 export interface StaleReads {
-  /** `380 of 1673 reads were stale, 22.7 %: by up to 1.52 s`. */
+  /** A summary such as `380 of 1673 reads were stale, 22.7 %: by up to 1.52 s`. */
   readonly headline: string;
-  /** All nodes, then each; null when no read was stale. */
+  /** One row for all nodes, then one per node; null if no read was stale. */
   readonly table: Table | null;
-  /** What follows from the whole history, a sentence each. */
+  /** The consistency properties of the whole history, one per line. */
   readonly sentences: readonly string[];
-  /** The latest reads, the worst first. */
+  /** The stalest reads, worst first. */
   readonly worst: readonly string[];
 }
 
 export interface Setting {
   readonly name: string;
   readonly value: string;
-  /** What it would have been; undefined where it is just that, or nobody knows. */
+  /** The default value; undefined if it equals `value` or is unknown. */
   readonly usual?: string;
 }
 
@@ -100,72 +103,72 @@ export interface Command {
   readonly command: string;
 }
 
-/** A fault that came. */
+/** A fault that was injected. */
 export interface PageFault {
-  /** From 1, as everywhere for people. */
+  /** The fault's number, from 1. */
   readonly number: number;
   readonly name: string;
   readonly victims: readonly string[];
   readonly startNs: number;
   readonly healNs: number;
-  /** What was seen of it. */
+  /** The observed effects of the fault. */
   readonly evidence: string;
-  /** CSS colours. */
+  /** The CSS colours for the light and dark themes. */
   readonly light: string;
   readonly dark: string;
 }
 
 export const OUTCOMES = ['ok', 'fail', 'info'] as const;
 
-/** Everything on the time axis of the run. */
+/** The data of all charts that share the run's time axis. */
 export interface Charts {
   readonly startNs: number;
   readonly endNs: number;
   readonly functions: readonly string[];
   readonly nodes: readonly string[];
   readonly faults: readonly PageFault[];
-  /** Each operation alone; null where there are too many. */
+  /** The individual operations; null if there are too many. */
   readonly points: Points | null;
-  /** How many operations took how long, and when; null where each is a point. */
+  /** Operation counts by time and latency; null if `points` is set. */
   readonly density: Density | null;
   readonly throughput: Throughput;
-  /** Null where nothing was measured. */
+  /** Null if the run has no statistics. */
   readonly quantiles: Quantiles | null;
-  /** Null where none was stale, or nothing was measured. */
+  /** Null if no read was stale or staleness was not measured. */
   readonly staleReads: StalePoints | null;
   readonly lanes: readonly Lane[];
   readonly unavailable: readonly Unavailable[];
 }
 
-/** Columns of the same length. The kind of an operation is `3 * function + outcome`. */
+/** Parallel arrays with one entry per operation. `kind` is `3 * function + outcome`. */
 export interface Points {
-  /** When it completed, in microseconds. */
+  /** The completion time, in microseconds. */
   readonly timeUs: readonly number[];
   readonly latencyUs: readonly number[];
   readonly kind: readonly number[];
-  /** Of `history.jsonl`, where it was invoked. */
+  /** The line of the invocation in `history.jsonl`. */
   readonly line: readonly number[];
 }
 
-/** Reads that returned old values. Columns of the same length. */
+/** Parallel arrays with one entry per stale read. */
 export interface StalePoints {
-  /** When each was asked for, in microseconds. */
+  /** The invocation time, in microseconds. */
   readonly timeUs: readonly number[];
-  /** Since the first proof that its value was overwritten. */
+  /** The time since the first proof that the returned value was overwritten. */
   readonly lateUs: readonly number[];
-  /** Who answered: a number in `nodes` below. */
+  /** The node that served the read, as an index into `nodes`. */
   readonly node: readonly number[];
-  /** Of `history.jsonl`, where it was invoked. */
+  /** The line of the invocation in `history.jsonl`. */
   readonly line: readonly number[];
   readonly nodes: readonly string[];
-  /** Further ones that are not drawn; they were less late. */
+  /** The number of less stale reads that are not drawn. */
   readonly leftOut: number;
 }
 
-/** Columns of the same length: a cell for each stretch of time, latency and kind that has operations. */
+/** Parallel arrays with one entry per non-empty bucket of time, latency and kind. */
 export interface Density {
   readonly widthNs: number;
-  /** Rows of a factor of ten in latency; row 0 begins at one microsecond. */
+  /** The number of rows per factor of ten in latency. Row 0 starts at one microsecond. */
   readonly rowsPerDecade: number;
   readonly time: readonly number[];
   readonly row: readonly number[];
@@ -175,31 +178,31 @@ export interface Density {
 
 export interface Throughput {
   readonly widthNs: number;
-  /** The first stretch begins so many widths after the run. */
+  /** The index of the first interval, counted from the start of the run. */
   readonly first: number;
-  /** Completed in each stretch, by outcome. */
+  /** The number of completed operations per interval, by outcome. */
   readonly counts: Readonly<Record<(typeof OUTCOMES)[number], readonly number[]>>;
 }
 
-/** Latency of the ok operations over time; null where there were none. */
+/** Latency quantiles of successful operations over time; null for intervals without any. */
 export interface Quantiles {
   readonly timeNs: readonly number[];
   readonly p50Ns: readonly (number | null)[];
   readonly p99Ns: readonly (number | null)[];
 }
 
-/** What a node said of itself over time. */
+/** The role and term that a node reported over time. */
 export interface Lane {
   readonly node: string;
   readonly stretches: readonly LaneStretch[];
-  /** When it was seen to run as another process than before. */
+  /** The times at which the node was first seen with a new pid. */
   readonly restartsNs: readonly number[];
 }
 
 export interface LaneStretch {
   readonly startNs: number;
   readonly endNs: number;
-  /** `leader`, `follower`, `candidate`, …; `silent` when it did not answer. */
+  /** A role such as `leader` or `follower`, or `silent` if the node did not respond. */
   readonly role: string;
   readonly term: number | null;
 }
@@ -210,22 +213,22 @@ export interface Unavailable {
   readonly sentence: string;
 }
 
-/** A key that failed, with what happened around it. */
+/** A failed key and the operations around its violation. */
 export interface Violation {
   readonly key: string;
   readonly sentence: string;
-  /** What else the checker says: one line each. */
+  /** Further details from the checker, one per line. */
   readonly notes: readonly string[];
-  /** By invocation. */
+  /** The operations in invocation order. */
   readonly operations: readonly PageOperation[];
-  /** The end of the longest legal order that was found, by their lines. */
+  /** The history lines of the last operations in the longest valid linearization. */
   readonly order: readonly number[];
-  /** Line of the operation that no order can hold. */
+  /** The line of the operation that cannot be linearized. */
   readonly culprit: number;
-  /** Faults that were in force around it; `begin` and `end` are positions like those of operations. */
+  /** The faults that were active around the violation. `begin` and `end` are history positions. */
   readonly faults: readonly {
     readonly name: string;
-    /** For labels, such as `fault 3`. */
+    /** A short label such as `fault 3`. */
     readonly shortName: string;
     readonly victims: readonly string[];
     readonly begin: number;
@@ -234,21 +237,23 @@ export interface Violation {
 }
 
 export interface PageOperation {
-  /** Of its invocation in `history.jsonl`, from 1; negative for what Gong summed up. */
+  /** The line of the invocation in `history.jsonl`, from 1; negative for a synthetic operation. */
   readonly line: number;
-  /** `process 4`. */
+  /** A label such as `process 4`. */
   readonly client: string;
   readonly text: string;
-  /** Who was asked, and who answered. */
+  /** The node that received the request, and the node that served it if different. */
   readonly node: string;
   readonly outcome: (typeof OUTCOMES)[number];
-  /** Positions in the history of its invocation and of its `ok`, `fail` or `info`; null: there is none. */
+  /**
+   * The history positions of the invocation and the completion. `end` is null without a completion.
+   */
   readonly begin: number;
   readonly end: number | null;
   readonly beginNs: number | null;
   readonly endNs: number | null;
-  /** One of the few that prove the violation. */
+  /** True if the operation is part of the proof of the violation. */
   readonly isProof: boolean;
-  /** Part of the counterexample, though the proof does not need its result. */
+  /** True if the operation is in the counterexample but the proof does not need its result. */
   readonly isWeak: boolean;
 }

@@ -1,7 +1,7 @@
 export type Child = Node | string | undefined;
 type Attributes = Readonly<Record<string, string | number | undefined>>;
 
-/** An element with its children. A text is always a text: nothing of a history becomes markup. */
+/** Creates an HTML element. Strings become text nodes, so history data can never become markup. */
 export function h<K extends keyof HTMLElementTagNameMap>(
   tag: K,
   attributes: Attributes = {},
@@ -10,7 +10,7 @@ export function h<K extends keyof HTMLElementTagNameMap>(
   return filled(document.createElement(tag), attributes, children);
 }
 
-/** The same in a drawing. */
+/** Creates an SVG element. */
 export function s<K extends keyof SVGElementTagNameMap>(
   tag: K,
   attributes: Attributes = {},
@@ -37,7 +37,7 @@ export function button(text: string, label: string, onClick: () => void): HTMLBu
   return element;
 }
 
-/** A part of the page with a heading that can be linked to. */
+/** Creates a page section with a linkable heading. */
 export function section(id: string, title: string, ...children: readonly Child[]): HTMLElement {
   return h(
     'section',

@@ -6,7 +6,10 @@ import { isDark } from './theme.ts';
 const ROW_HEIGHT = 24;
 const LABEL_MIN = 26;
 
-/** The names of the faults above the charts, each over its time, and a link to what was seen of it. */
+/**
+ * The row of fault labels above the charts. Each label spans its fault's duration and links to its
+ * details.
+ */
 export class FaultStrip {
   readonly element: HTMLElement;
   readonly #links: ReadonlyMap<PageFault, HTMLElement>;
@@ -38,7 +41,7 @@ export class FaultStrip {
     }
   }
 
-  /** Puts each over its band; those that overlap go to rows of their own. */
+  /** Positions each label over its band. Overlapping labels move to separate rows. */
   place(plot: uPlot): void {
     const offset = plot.bbox.left / devicePixelRatio;
     const width = plot.bbox.width / devicePixelRatio;

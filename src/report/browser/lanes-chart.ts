@@ -10,7 +10,7 @@ const LANE_HEIGHT = 26;
 const AXIS_HEIGHT = 48;
 const FONT = 11;
 
-/** Who led which term, who asked for votes, who was silent or began anew: a lane for each node. */
+/** Draws one lane per node with its role, term and restarts over time. */
 export function lanesChart({ lanes, startNs, endNs }: Charts): TimeChart | undefined {
   if (lanes.length === 0) return undefined;
   const centres = lanes.map((_, i) => lanes.length - i - 0.5);
@@ -20,8 +20,8 @@ export function lanesChart({ lanes, startNs, endNs }: Charts): TimeChart | undef
     legend: [
       h('span', { class: 'key leader' }, 'leader, with its term'),
       h('span', { class: 'key follower' }, 'follower'),
-      h('span', { class: 'key candidate' }, 'asks for votes'),
-      h('span', {}, 'empty: did not answer'),
+      h('span', { class: 'key candidate' }, 'candidate'),
+      h('span', {}, 'empty: no response'),
       h('span', {}, '↻ restarted'),
     ],
     data: [

@@ -11,7 +11,9 @@ import { colour } from './theme.ts';
 const HEIGHT = 300;
 const SAID = { ok: 'ok', fail: 'failed', info: 'outcome unknown' } as const;
 
-/** Latency over time on a logarithmic axis: every operation, or how many there are, with quantiles above. */
+/**
+ * Draws latency over time on a logarithmic axis, as points or as a density, with quantile lines.
+ */
 export function latencyChart(charts: Charts, all: readonly Charts[]): TimeChart | undefined {
   const { functions, points, density, quantiles } = charts;
   if (functions.length === 0) return undefined;
@@ -22,7 +24,7 @@ export function latencyChart(charts: Charts, all: readonly Charts[]): TimeChart 
     legend: [
       ...OUTCOMES.map((outcome) => h('span', { class: `key ${outcome}` }, SAID[outcome])),
       ...shapes,
-      ...(density === null ? [] : [h('span', {}, 'the darker, the more operations')]),
+      ...(density === null ? [] : [h('span', {}, 'darker means more operations')]),
       ...(quantiles === null
         ? []
         : [h('span', { class: 'line' }, '— p50'), h('span', {}, '- - p99 of ok')]),
@@ -54,7 +56,7 @@ export function latencyChart(charts: Charts, all: readonly Charts[]): TimeChart 
   };
 }
 
-/** Somewhat more than all that is drawn, the same for all runs. */
+/** Returns a latency range that covers all runs, with a margin. */
 function rangeOf(all: readonly Charts[]): [number, number] {
   let low = Infinity;
   let high = 0;
@@ -84,7 +86,7 @@ function drawPoints(plot: uPlot, { timeUs, latencyUs, kind }: Points): void {
   }
   clipped(plot, () => {
     const { ctx } = plot;
-    // What failed is drawn above what did not.
+    // Failed operations are drawn on top of successful ones.
     for (const [of, path] of [...paths].toSorted(([a], [b]) => (a % 3) - (b % 3))) {
       ctx.globalAlpha = of % OUTCOMES.length === 0 ? 0.5 : 0.9;
       ctx.fillStyle = colour(OUTCOMES[of % OUTCOMES.length] ?? 'ok');
@@ -108,7 +110,7 @@ function drawDensity(plot: uPlot, density: Density): void {
         const low = plot.valToPos(latencyNs(row[i] ?? 0), 'y', true);
         const high = plot.valToPos(latencyNs((row[i] ?? 0) + 1), 'y', true);
         ctx.globalAlpha = 0.12 + 0.75 * (Math.log1p(count[i] ?? 0) / most);
-        // What failed is a thin line through its cell: it shows above the others.
+        // Failed operations are drawn as a thin line, so that the successful ones stay visible.
         const height = outcome === 0 ? low - high : (low - high) / 2.5;
         ctx.fillRect(x, high, Math.max(1, end - x), height);
       }
@@ -131,5 +133,5 @@ function nearest(plot: uPlot, points: Points, functions: readonly string[]): str
   const outcome = SAID[OUTCOMES[kind % OUTCOMES.length] ?? 'ok'];
   const took = formatDuration((points.latencyUs[found] ?? 0) * 1e3);
   const at = formatInstant((points.timeUs[found] ?? 0) * 1e3);
-  return `${f}, ${outcome}, ${took}, ended at ${at}: line ${points.line[found]} of history.jsonl`;
+  return `${f}, ${outcome}, ${took}, completed at ${at}: line ${points.line[found]} of history.jsonl`;
 }

@@ -3,7 +3,7 @@ import { axes } from './axes.ts';
 import { colour } from './theme.ts';
 import { tick } from './time-text.ts';
 
-/** Durations beside a chart, each step of the axis a factor. */
+/** Returns the axes of a chart with a logarithmic duration scale. */
 export function logarithmicAxes(): uPlot.Axis[] {
   return axes({
     splits: (_, __, min, max) => splitsOf(min, max),
@@ -13,7 +13,7 @@ export function logarithmicAxes(): uPlot.Axis[] {
   });
 }
 
-/** Whole powers of ten; steps between them where there are few. */
+/** Returns ticks at powers of ten, plus intermediate ticks if the range is small. */
 function splitsOf(min: number, max: number): number[] {
   const first = Math.floor(Math.log10(min));
   const length = Math.floor(Math.log10(max)) - first + 1;

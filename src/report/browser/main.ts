@@ -10,7 +10,7 @@ const text = document.getElementById('data')?.textContent ?? '{}';
 const data = JSON.parse(text) as PageData | SideBySide;
 document.title = data.title;
 document.body.append(...('runs' in data ? sideBySide(data) : oneRun(data)));
-// What the address names was not there yet when the browser looked for it.
+// The anchor did not exist yet when the browser tried to scroll to it.
 const { hash } = location;
 if (/^#[a-z]+(-\d+)?$/.test(hash) && !hash.startsWith('#line-')) {
   document.querySelector(hash)?.scrollIntoView();
@@ -33,7 +33,7 @@ function oneRun(run: PageData): readonly HTMLElement[] {
   );
   return [
     header(run),
-    h('nav', { 'aria-label': 'Parts of this page' }, ...links),
+    h('nav', { 'aria-label': 'Sections of this page' }, ...links),
     h('main', {}, ...parts),
   ];
 }

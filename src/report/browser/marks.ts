@@ -1,4 +1,4 @@
-/** Shapes that tell functions apart where colours cannot, or may not. */
+/** Marker shapes distinguish the functions without relying on colour. */
 type Shape = (path: Path2D, x: number, y: number, r: number) => void;
 
 const SHAPES: readonly Shape[] = [
@@ -26,7 +26,7 @@ function polygon(path: Path2D, corners: readonly number[]): void {
   path.closePath();
 }
 
-/** @param f - number of the function @param r - half the size of the shape */
+/** @param f - the index of the function; `r` is half the size of the shape */
 export function addMark(
   path: Path2D,
   f: number,
@@ -35,7 +35,7 @@ export function addMark(
   SHAPES[f % SHAPES.length]?.(path, x, y, r);
 }
 
-/** The same shapes in texts. */
+/** The marker shapes as characters, for legends. */
 const SIGNS = ['●', '■', '▲', '◆', '▼', '✚'] as const;
 
 export function signOf(f: number): string {

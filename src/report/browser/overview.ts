@@ -2,7 +2,7 @@ import type { Answer, Finding, PageData, Tone } from './data.ts';
 import { h, section } from './dom.ts';
 import { commandLine } from './command-line.ts';
 
-/** Said with a sign as well: colours alone tell some people nothing. */
+/** Each tone also has a symbol, for readers who cannot distinguish the colours. */
 export const SIGNS: Readonly<Record<Tone, string>> = { good: '✓', bad: '✕', doubt: '?' };
 
 export function header({ headline, tone, sentence, facts, following }: PageData): HTMLElement {
@@ -18,7 +18,7 @@ export function header({ headline, tone, sentence, facts, following }: PageData)
   );
 }
 
-/** Undefined when nothing failed. */
+/** Returns undefined if the run has no violation. */
 export function answers({ answers: all }: PageData): HTMLElement | undefined {
   if (all.length === 0) return undefined;
   const list = h('dl', { class: 'answers' }, ...all.flatMap(answerRow));
@@ -34,7 +34,7 @@ function answerRow({ question, answer, more, command }: Answer): readonly HTMLEl
   ];
 }
 
-/** Undefined unless an isolation level judged the run. */
+/** Returns undefined unless the run was checked against an isolation level. */
 export function isolation({ isolationHtml }: PageData): HTMLElement | undefined {
   if (isolationHtml === undefined) return undefined;
   const part = section('isolation', 'Isolation');
@@ -44,7 +44,7 @@ export function isolation({ isolationHtml }: PageData): HTMLElement | undefined 
 
 export function findings({ findings: all }: PageData): HTMLElement | undefined {
   if (all.length === 0) return undefined;
-  return section('findings', 'Gates, thresholds, findings', ...all.map(findingBox));
+  return section('findings', 'Sanity checks, thresholds and findings', ...all.map(findingBox));
 }
 
 function findingBox({ title, tone, lines }: Finding): HTMLElement {

@@ -1,9 +1,9 @@
 import type uPlot from 'uplot';
 
-/** How near the cursor must be to a point, in pixels. */
+/** The maximum distance between the cursor and a point, in pixels. */
 const NEAR = 12;
 
-/** Draws within the chart's own area alone. */
+/** Clips drawing to the plot area. */
 export function clipped(plot: uPlot, draw: () => void): void {
   const { ctx, bbox } = plot;
   ctx.save();
@@ -15,10 +15,9 @@ export function clipped(plot: uPlot, draw: () => void): void {
 }
 
 /**
- * The point under the cursor.
+ * Returns the index of the point under the cursor, if any.
  *
- * @param heightUs - of each, on the logarithmic axis
- * @returns its number; undefined when none is near
+ * @param heightUs - the value of each point on the logarithmic axis
  */
 export function nearestPoint(
   plot: uPlot,

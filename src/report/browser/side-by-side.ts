@@ -4,7 +4,7 @@ import { SIGNS } from './overview.ts';
 import { tableOf } from './tables.ts';
 import { type ChartedRun, TimeAxis } from './time-axis.ts';
 
-/** Several runs on one time axis, with their figures and what differs in their settings. */
+/** Renders several runs on one time axis, with their statistics and differing settings. */
 export function sideBySide({ runs, figures, settings }: SideBySide): readonly HTMLElement[] {
   const heads = runs.map(({ name, href, headline, tone, facts }) =>
     h(
@@ -19,11 +19,11 @@ export function sideBySide({ runs, figures, settings }: SideBySide): readonly HT
     charts === null ? [] : [{ name, charts }],
   );
   const parts = [
-    section('figures', 'In numbers', tableOf(figures, figures.title)),
+    section('figures', 'Statistics', tableOf(figures, figures.title)),
     section(
       'settings',
-      'What differs in their settings',
-      settings.rows.length === 0 ? h('p', {}, 'Nothing.') : tableOf(settings, settings.title),
+      'Settings that differ',
+      settings.rows.length === 0 ? h('p', {}, 'None.') : tableOf(settings, settings.title),
     ),
     section(
       'time',

@@ -10,7 +10,7 @@ import { colour } from './theme.ts';
 
 const HEIGHT = 160;
 
-/** When reads returned old values, how late they were, and who answered: a shape for each node. */
+/** Draws the staleness of each stale read over time, with one marker shape per node. */
 export function staleChart({ staleReads, startNs, endNs }: Charts): TimeChart | undefined {
   if (staleReads === null) return undefined;
   const { nodes, lateUs, leftOut } = staleReads;
@@ -19,11 +19,11 @@ export function staleChart({ staleReads, startNs, endNs }: Charts): TimeChart | 
     [Infinity, 1],
   );
   return {
-    title: 'Stale reads: how late',
+    title: 'Staleness of reads',
     height: HEIGHT,
     legend: [
       ...nodes.map((node, i) => h('span', { class: 'stale' }, `${signOf(i)} ${node}`)),
-      ...(leftOut === 0 ? [] : [h('span', {}, `${leftOut} that were less late are not drawn`)]),
+      ...(leftOut === 0 ? [] : [h('span', {}, `${leftOut} less stale reads are not drawn`)]),
     ],
     data: [
       [startNs / 1e9, endNs / 1e9],
@@ -67,5 +67,5 @@ function describe({ timeUs, lateUs, node, nodes, line }: StalePoints, i: number)
   const late = formatDuration((lateUs[i] ?? 0) * 1e3);
   const at = formatInstant((timeUs[i] ?? 0) * 1e3);
   const who = nodes[node[i] ?? 0] ?? '?';
-  return `${late} late, answered by ${who}, asked at ${at}: line ${line[i]} of history.jsonl`;
+  return `${late} stale, served by ${who}, invoked at ${at}: line ${line[i]} of history.jsonl`;
 }

@@ -13,7 +13,7 @@ export function tables({ tables: all }: PageData): readonly HTMLElement[] {
   );
 }
 
-/** Undefined where nothing was measured. */
+/** Returns undefined if staleness was not measured. */
 export function staleReads({ staleReads: said }: PageData): HTMLElement | undefined {
   if (said === null) return undefined;
   const { headline, table, sentences, worst } = said;
@@ -21,16 +21,16 @@ export function staleReads({ staleReads: said }: PageData): HTMLElement | undefi
     lines.length === 0 ? undefined : h('ul', {}, ...lines.map((line) => h('li', {}, line)));
   return section(
     'stale',
-    'How stale reads were',
+    'Stale reads',
     h('p', { class: 'sentence' }, headline),
     table === null ? undefined : tableOf(table, table.title),
     list(sentences),
-    worst.length === 0 ? undefined : h('h3', {}, 'The worst'),
+    worst.length === 0 ? undefined : h('h3', {}, 'Stalest reads'),
     list(worst),
   );
 }
 
-/** A wide one scrolls by itself, also by keyboard. */
+/** Renders a table in a scrollable region that is reachable by keyboard. */
 export function tableOf(
   { header, rows }: Pick<Table, 'header' | 'rows'>,
   label: string,
@@ -55,13 +55,13 @@ export function settings({ settings: all }: PageData): HTMLElement | undefined {
     'settings',
     'Settings',
     others.length === 0
-      ? h('p', {}, 'All as they are by default.')
-      : tableOf({ header: ['differs', 'here', 'by default'], rows: rows(others) }, 'What differs'),
+      ? h('p', {}, 'All settings have their default values.')
+      : tableOf({ header: ['setting', 'value', 'default'], rows: rows(others) }, 'Changed settings'),
     h(
       'details',
       {},
-      h('summary', {}, `${usual.length} others`),
-      tableOf({ header: ['setting', 'here'], rows: rows(usual) }, 'Other settings'),
+      h('summary', {}, `${usual.length} other settings`),
+      tableOf({ header: ['setting', 'value'], rows: rows(usual) }, 'Other settings'),
     ),
   );
 }
@@ -73,8 +73,8 @@ export function again({ commands, files }: PageData): HTMLElement {
   const links = files.flatMap((file) => [h('a', { href: file }, file), ' ']);
   return section(
     'again',
-    'See it again',
+    'Reproduce',
     ...list,
-    h('p', {}, 'Beside this page, where it still lies in its directory: ', ...links),
+    h('p', {}, 'Files in the run directory: ', ...links),
   );
 }

@@ -1,4 +1,4 @@
-/** Colours as the style sheet has them now, for what is drawn on a canvas. */
+/** Returns the current value of a style sheet colour, for drawing on a canvas. */
 export function colour(name: string): string {
   return getComputedStyle(document.documentElement).getPropertyValue(`--${name}`).trim();
 }
@@ -9,7 +9,7 @@ export function isDark(): boolean {
   return matchMedia(DARK).matches && document.documentElement.dataset['theme'] !== 'light';
 }
 
-/** Calls back when the colours are others; paper is always light. */
+/** Calls `redraw` when the colour scheme changes. Printing always uses the light scheme. */
 export function onTheme(redraw: () => void): void {
   matchMedia(DARK).addEventListener('change', redraw);
   addEventListener('beforeprint', () => {

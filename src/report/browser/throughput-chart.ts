@@ -8,7 +8,7 @@ import { colour } from './theme.ts';
 const HEIGHT = 180;
 const STRIP = 8;
 
-/** Operations a second by outcome, and when nothing succeeded. */
+/** Draws operations per second by outcome, and marks the periods of unavailability. */
 export function throughputChart(charts: Charts, all: readonly Charts[]): TimeChart | undefined {
   const { throughput, unavailable } = charts;
   const { widthNs, first, counts } = throughput;
@@ -24,7 +24,7 @@ export function throughputChart(charts: Charts, all: readonly Charts[]): TimeCha
       h('span', { class: 'key ok' }, '— ok'),
       h('span', { class: 'key fail' }, '- - failed'),
       h('span', { class: 'key info' }, '··· outcome unknown'),
-      ...(unavailable.length === 0 ? [] : [h('span', { class: 'key none' }, 'nothing succeeded')]),
+      ...(unavailable.length === 0 ? [] : [h('span', { class: 'key none' }, 'unavailable')]),
     ],
     data: [counts.ok.map((_, i) => ((first + i + 0.5) * widthNs) / 1e9), ...data],
     options: {
@@ -47,7 +47,7 @@ export function throughputChart(charts: Charts, all: readonly Charts[]): TimeCha
   };
 }
 
-/** Operations a second of the busiest stretch. */
+/** Returns the highest rate of any interval, in operations per second. */
 function highest({ throughput: { widthNs, counts } }: Charts): number {
   const count = Object.values(counts)
     .flat()

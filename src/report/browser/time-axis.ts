@@ -8,39 +8,38 @@ import { staleChart } from './stale-chart.ts';
 import { onTheme } from './theme.ts';
 import { throughputChart } from './throughput-chart.ts';
 
-/** One of the charts above each other, all on the time of the run in seconds. */
+/** One of the stacked charts. Its x axis is the time of the run in seconds. */
 export interface TimeChart {
   readonly title: string;
-  /** What its signs mean. */
   readonly legend: readonly Node[];
   readonly height: number;
   readonly options: Omit<uPlot.Options, 'width' | 'height'>;
   readonly data: uPlot.AlignedData;
-  /** Tells of what is under the cursor. */
+  /** Describes the data under the cursor. */
   readonly onCursor?: (chart: uPlot) => string;
 }
 
-/** What happened in one run. */
+/** The chart data of one run. */
 export interface ChartedRun {
-  /** Stands before its charts where there are several runs. */
+  /** The label of the run's charts on a page with several runs. */
   readonly name?: string;
   readonly charts: Charts;
 }
 
-/** A chart in the page, with the faults of its run. */
+/** A chart's elements in the page, with the faults of its run. */
 interface Place {
   readonly chart: TimeChart;
   readonly faults: readonly PageFault[];
-  /** Above the first chart of the run. */
+  /** Only the first chart of a run has the fault labels. */
   readonly strip: FaultStrip | undefined;
   readonly box: HTMLElement;
   readonly reading: HTMLElement;
 }
 
-/** The same chart of each run below each other, so that they are easy to compare. */
+/** Charts are grouped by kind rather than by run, so that runs are easy to compare. */
 const KINDS = [latencyChart, staleChart, throughputChart, lanesChart] as const;
 
-/** Charts that show the same stretch of time, and have one cursor. */
+/** A group of charts with a shared time range and cursor. */
 export class TimeAxis {
   readonly element: HTMLElement;
   readonly #plots: uPlot[] = [];
@@ -77,10 +76,10 @@ export class TimeAxis {
       { class: 'controls' },
       button('‹', 'Earlier', () => this.#move(-0.5, 1)),
       button('›', 'Later', () => this.#move(0.5, 1)),
-      button('−', 'Zoom out of the time', () => this.#move(-0.5, 2)),
-      button('+', 'Zoom into the time', () => this.#move(0.25, 0.5)),
+      button('−', 'Zoom out of the charts', () => this.#move(-0.5, 2)),
+      button('+', 'Zoom into the charts', () => this.#move(0.25, 0.5)),
       button('whole run', 'Show the whole run', () => this.#set(...this.#whole)),
-      h('span', { class: 'legend' }, 'or drag over a stretch of time; a double click shows all'),
+      h('span', { class: 'legend' }, 'or drag to select a time range; double-click to reset'),
     );
   }
 
@@ -98,7 +97,7 @@ export class TimeAxis {
     this.element.append(h('h3', {}, title), legend);
     if (name !== undefined && strip !== undefined) this.element.append(strip.element);
     this.element.append(place.box, place.reading);
-    // Its width is known when it is a part of the page.
+    // The width is known only after the element is attached to the page.
     requestAnimationFrame(() => this.#plot(place));
   }
 
@@ -140,7 +139,7 @@ export class TimeAxis {
     }).observe(box);
   }
 
-  /** What one shows, all show. */
+  /** Applies the time range of one chart to all others. */
   #follow(plot: uPlot, key: string): void {
     if (key !== 'x' || this.#isSetting) return;
     const { min, max } = plot.scales['x'] ?? {};
@@ -150,7 +149,7 @@ export class TimeAxis {
     this.#isSetting = false;
   }
 
-  /** @param by - of what is shown now @param factor - how much more is shown then */
+  /** Shifts the range by the fraction `by` of its width, and scales it by `factor`. */
   #move(by: number, factor: number): void {
     const { min = 0, max = 0 } = this.#plots[0]?.scales['x'] ?? {};
     const length = max - min;
@@ -165,7 +164,7 @@ export class TimeAxis {
   }
 }
 
-/** A band for the time in which each was in force, behind everything else. */
+/** Draws a background band for the duration of each fault. */
 function drawFaults(plot: uPlot, faults: readonly PageFault[]): void {
   const { ctx, bbox } = plot;
   ctx.save();

@@ -1,6 +1,6 @@
 import type { PageOperation, Violation } from './data.ts';
 
-/** Of one character of a label. */
+/** The width of one label character, in pixels. */
 const CHARACTER = 6.7;
 const LABEL_MAX = 34;
 const LANE_HIGH = 46;
@@ -17,14 +17,14 @@ export interface TimelineBar {
   readonly width: number;
   readonly y: number;
   readonly height: number;
-  /** Empty where there is no room for one. */
+  /** Empty if the bar is too short for a label. */
   readonly label: string;
-  /** Its place in the last legal order, from 1. */
+  /** The position in the longest valid linearization, from 1. */
   readonly place: number | undefined;
-  /** Its node, and what was broken. */
+  /** The caption with the node and the active faults. */
   readonly below: string;
   readonly isCulprit: boolean;
-  /** One of those that matter most, drawn larger. */
+  /** True for the key operations of the violation, which are drawn larger. */
   readonly isNamed: boolean;
 }
 
@@ -41,7 +41,7 @@ export interface TimelineLayout {
   }[];
 }
 
-/** How a violation is seen: from where the few operations that matter follow. */
+/** Decides which operations of a violation are highlighted and how they are labelled. */
 class Sight {
   readonly #culprit: number;
   readonly #faults: Violation['faults'];
@@ -65,11 +65,11 @@ class Sight {
     return this.isCulprit(operation) ? `✕ ${short}` : short;
   }
 
-  /** The node, and the faults that were in force while the client waited. */
+  /** Returns the caption: the node and the faults that were active during the operation. */
   below({ node, begin, end }: PageOperation): string {
     const inForce = this.#faults
       .filter((fault) => fault.begin < (end ?? Infinity) && (fault.end ?? Infinity) > begin)
-      .map(({ shortName, victims }) => `${shortName}${victims.includes(node) ? ' hit it' : ''}`);
+      .map(({ shortName, victims }) => `${shortName}${victims.includes(node) ? ' (affected)' : ''}`);
     return [node, ...inForce.slice(0, 2)].join(' · ');
   }
 
@@ -79,7 +79,7 @@ class Sight {
   }
 }
 
-/** The step with which everything is seen at once, if it can be. @param width - that there is */
+/** Returns the event spacing at which the timeline fits `width` pixels, if possible. */
 export function fittingStep(violation: Violation, width: number): number {
   const events = 2 * violation.operations.length;
   const room = width - layoutTimeline(violation, 0).width;
@@ -87,10 +87,11 @@ export function fittingStep(violation: Violation, width: number): number {
 }
 
 /**
- * Places the operations around a violation. Events stand in their order, one step apart, whatever time went by:
- * between two it may be microseconds here and seconds there. Those that prove the violation get room for their labels.
+ * Lays out the operations around a violation. Events are evenly spaced in their order, because real
+ * gaps range from microseconds to seconds. Operations of the proof get extra space for their
+ * labels.
  *
- * @param step - pixels from one event to the next
+ * @param step - the pixels between two events
  */
 export function layoutTimeline(violation: Violation, step: number): TimelineLayout {
   const { operations, order, faults } = violation;
@@ -139,7 +140,7 @@ export function layoutTimeline(violation: Violation, step: number): TimelineLayo
   };
 }
 
-/** A lane for each client; first and higher those with operations that matter. */
+/** Assigns one lane per client. Lanes with highlighted operations come first and are taller. */
 function lanesOf(
   operations: readonly PageOperation[],
   sight: Sight,
@@ -159,8 +160,8 @@ function lanesOf(
 }
 
 /**
- * Where a bar ends: at its completion. What may take effect at any time is drawn until its client goes on, and to the
- * end where it does not.
+ * Returns the position at which each bar ends. An operation with unknown outcome extends to its
+ * client's next invocation, or to the end.
  */
 function closingsOf(operations: readonly PageOperation[]): ReadonlyMap<PageOperation, number> {
   const closings = new Map<PageOperation, number>();
@@ -179,7 +180,7 @@ interface Placing {
   readonly closings: ReadonlyMap<PageOperation, number>;
 }
 
-/** The x of each event, by its position in the history. */
+/** Returns the x coordinate of each event, by history position. */
 function placesOf(
   { operations, order }: Violation,
   { sight, step, closings }: Placing,

@@ -2,22 +2,22 @@ import type { PageOperation, Violation } from './data.ts';
 import { h, s } from './dom.ts';
 import { layoutTimeline, type TimelineBar, type TimelineLayout } from './timeline-layout.ts';
 
-/** What the names of the lanes take. */
+/** Returns the width of the lane labels, in pixels. */
 export function namesWidth({ operations }: Violation): number {
   return Math.min(130, Math.max(...operations.map(({ client }) => client.length)) * 6.6 + 14);
 }
 
 export interface TimelineParts {
   readonly violation: Violation;
-  /** Pixels from one event to the next. */
+  /** The pixels between two events. */
   readonly step: number;
-  /** How wide it is at least. */
+  /** The minimum width, in pixels. */
   readonly room: number;
   readonly selected: number | undefined;
   readonly onSelect: (operation: PageOperation) => void;
 }
 
-/** The operations around a violation: a lane for each client, with the names of the lanes beside what scrolls. */
+/** Draws the operations around a violation, with one lane per client and fixed lane labels. */
 export function drawTimeline(parts: TimelineParts): HTMLElement {
   const { violation, step, room, selected, onSelect } = parts;
   const layout = layoutTimeline(violation, step);
@@ -33,7 +33,7 @@ export function drawTimeline(parts: TimelineParts): HTMLElement {
       height,
       viewBox: `0 0 ${width} ${height}`,
       role: 'group',
-      'aria-label': 'Operations; arrow keys go from one to the next',
+      'aria-label': 'Operations; use the arrow keys to move between them',
     },
     hatch(),
     ...layout.faults.flatMap((fault) => faultBand(fault, height)),
@@ -74,7 +74,7 @@ export function drawTimeline(parts: TimelineParts): HTMLElement {
     ...names,
   );
   const scroll = h('div', { class: 'scroll' }, drawing);
-  // For paper, where both are made to fit.
+  // The print style sheet scales both parts to the page by these shares.
   side.style.setProperty('--share', String(sideWidth));
   scroll.style.setProperty('--share', String(width));
   return h('div', { class: 'timeline' }, side, scroll);
@@ -85,7 +85,7 @@ function barGroup(bar: TimelineBar, isChosen: boolean): SVGGElement {
   const { outcome, text, client, line, isWeak } = operation;
   const kind = isCulprit ? 'culprit' : isWeak ? 'unneeded' : isNamed ? 'proof' : 'other';
   const others = `${place === undefined ? '' : ' placed'}${isChosen ? ' chosen' : ''}`;
-  const about = `${text}, ${client} on ${below}, ${isCulprit ? 'fits nowhere' : outcome}`;
+  const about = `${text}, ${client} on ${below}, ${isCulprit ? 'cannot be linearized' : outcome}`;
   const number = place === undefined ? undefined : s('tspan', { class: 'place' }, `${place} `);
   const [left, bottom] = isNamed ? [6, 7] : [4, 4];
   return s(
@@ -116,7 +116,7 @@ function faultBand(
   ];
 }
 
-/** Of what may take effect at any time, or never. */
+/** Returns the hatch pattern for operations with unknown outcome. */
 function hatch(): SVGElement {
   const line = s('rect', { width: 2, height: 8, class: 'hatch' });
   const size = { width: 8, height: 8, patternUnits: 'userSpaceOnUse' };

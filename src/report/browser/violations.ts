@@ -4,10 +4,13 @@ import { formatDuration, formatInstant } from '../../lib/duration.ts';
 import { drawTimeline, namesWidth } from './timeline.ts';
 import { fittingStep } from './timeline-layout.ts';
 
-/** Each step doubles what is seen, or halves it. */
+/** Each zoom level doubles the event spacing. */
 const ZOOM_MAX = 5;
 
-/** The history around each failed key, one at a time; undefined when none failed. */
+/**
+ * Renders the history around each failed key, one key at a time. Returns undefined if no key
+ * failed.
+ */
 export function violations({
   violations: all,
   violationsLeftOut,
@@ -19,7 +22,7 @@ export function violations({
     violationsLeftOut === 0
       ? undefined
       : h('p', { class: 'fact' }, `${violationsLeftOut} more keys failed: see verdict.json`);
-  return section('violations', 'The history around it', ...view.parts, more);
+  return section('violations', 'History around the violation', ...view.parts, more);
 }
 
 class ViolationView {
@@ -43,7 +46,7 @@ class ViolationView {
     this.#choice.addEventListener('change', () => this.#show(Number(this.#choice.value)));
     addEventListener('hashchange', () => this.#followAddress());
     this.#show(0);
-    // Its width is known only when the page is laid out.
+    // The width is known only after the page is laid out.
     let width = 0;
     new ResizeObserver(() => {
       if (this.#drawing.clientWidth === width) return;
@@ -76,12 +79,12 @@ class ViolationView {
     const legend = h(
       'p',
       { class: 'legend' },
-      h('span', { class: 'key culprit' }, '✕ fits nowhere'),
-      h('span', { class: 'key proof' }, 'with it proves the violation'),
-      h('span', { class: 'key unneeded' }, 'the proof does not need its result'),
-      h('span', { class: 'key placed' }, '1 2 3 the last legal order'),
-      h('span', { class: 'key weak' }, 'at any time, or never'),
-      h('span', {}, 'Events in their order, not to scale.'),
+      h('span', { class: 'key culprit' }, '✕ cannot be linearized'),
+      h('span', { class: 'key proof' }, 'part of the proof'),
+      h('span', { class: 'key unneeded' }, 'result not needed for the proof'),
+      h('span', { class: 'key placed' }, '1 2 3 longest valid linearization'),
+      h('span', { class: 'key weak' }, 'outcome unknown'),
+      h('span', {}, 'Events are in order but not to scale.'),
     );
     return [controls, this.#sentence, this.#drawing, legend, this.#details, this.#notes];
   }
@@ -100,11 +103,11 @@ class ViolationView {
     this.#notes.replaceChildren(
       h('ul', {}, ...violation.notes.map((note) => h('li', {}, note))),
       order.length === 0
-        ? h('p', {}, 'No operation could be placed before it.')
+        ? h('p', {}, 'No earlier operation could be linearized.')
         : h(
             'details',
             {},
-            h('summary', {}, `How the last legal order ends (${order.length})`),
+            h('summary', {}, `End of the longest valid linearization (${order.length})`),
             h('ol', {}, ...order),
           ),
     );
@@ -136,11 +139,11 @@ class ViolationView {
     this.#draw();
     this.#drawing.querySelector<SVGElement>('.chosen')?.focus({ preventScroll: true });
     this.#scrollToChosen(false);
-    // The address of this very operation, for whom it is sent to.
+    // The URL then links to this operation and can be shared.
     if (operation.line > 0) history.replaceState(null, '', `#line-${operation.line}`);
   }
 
-  /** @param isCentred - or only as far as it takes to see it */
+  /** @param isCentred - if false, scrolls only when the operation is out of view */
   #scrollToChosen(isCentred: boolean = true): void {
     const scroll = this.#drawing.querySelector('.scroll');
     const rect = this.#drawing.querySelector<SVGRectElement>('.chosen rect');
@@ -151,7 +154,9 @@ class ViolationView {
     if (isCentred || !isSeen) scroll.scrollLeft = end - scroll.clientWidth * 0.75;
   }
 
-  /** `#line-2627`: an operation, wherever it stands. */
+  /**
+   * Shows the operation that a fragment such as `#line-2627` names, under whichever key it appears.
+   */
   #followAddress(): void {
     const line = Number(/^#line-(\d+)$/.exec(location.hash)?.[1]);
     if (!Number.isInteger(line)) return;
@@ -178,6 +183,6 @@ function detailsOf(operation: PageOperation): readonly Node[] {
   const unneeded = isWeak ? '; the proof does not need its result' : '';
   const said = `${client} on ${node}${from}${to}${took}${ended}${unneeded}`;
   const where =
-    line > 0 ? h('a', { href: `#line-${line}` }, `line ${line} of history.jsonl`) : 'made by Gong';
+    line > 0 ? h('a', { href: `#line-${line}` }, `line ${line} of history.jsonl`) : 'synthetic operation';
   return [h('strong', {}, text), document.createTextNode(`, ${said}, `), h('span', {}, where)];
 }

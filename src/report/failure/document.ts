@@ -13,38 +13,38 @@ import type {
   ReportedPart,
 } from '../../results/verdict.ts';
 
-/** Operations that a table holds, and a timeline draws. */
+/** The maximum number of operations in a table or timeline. */
 const ROWS_MAX = 24;
 const LAST_PLACED_MAX = 5;
 
-/** A failed key, with what was written of it. */
+/** A failed key and the history files that were written for it. */
 export interface FailureParts {
   readonly failure: ReportedFailure;
-  /** Its histories, as `gong check` reads them: what they hold, and under which name. */
+  /** The description and name of each file, which `gong check` can read. */
   readonly histories: readonly { readonly what: string; readonly file: string }[];
 }
 
 export interface ExplainParts {
   readonly verdict: JudgeVerdict;
   readonly failures: readonly FailureParts[];
-  /** Of the nodes that answered. */
+  /** The bug that was planted in the nodes. */
   readonly plantedBug?: string | undefined;
-  /** File names of pictures begin with it: `explain` gives `explain-1.svg`. */
+  /** The prefix of the image files: `explain` gives `explain-1.svg`. */
   readonly stem: string;
 }
 
-/** A file by its name in the directory of the explanation. */
+/** The name and contents of one file of the explanation. */
 export interface ExplainFile {
   readonly name: string;
   readonly text: string;
 }
 
 /**
- * Explains a violation to people, as Markdown that reads anywhere and pictures that it refers to: of each failed
- * key the sentence, the minimal counterexample as a timeline and as a table, where the history stopped being
- * linearizable, and which faults were in force. The same verdict gives the same bytes.
+ * Explains a violation as Markdown with SVG images. For each failed key it shows the explanation,
+ * the minimal counterexample as a timeline and a table, the first operation that cannot be
+ * linearized, and the active faults. The output is deterministic.
  *
- * @returns the document first
+ * @returns the Markdown file, followed by the images
  */
 export function explainDocument(parts: ExplainParts): readonly ExplainFile[] {
   const { verdict, failures, plantedBug, stem } = parts;
@@ -59,19 +59,18 @@ export function explainDocument(parts: ExplainParts): readonly ExplainFile[] {
     lines.push('', ...section(failure, verdict.model, picture === undefined ? undefined : name));
   }
   const more = verdict.keys.invalid - failures.length;
-  if (more > 0) lines.push('', `${more} more ${more === 1 ? 'key' : 'keys'} failed.`);
+  if (more > 0) lines.push('', `${plural(more, 'more key')} failed.`);
   return [{ name: `${stem}.md`, text: `${lines.join('\n')}\n` }, ...pictures];
 }
 
 function counts(verdict: JudgeVerdict): readonly string[] {
   const { keys, stale } = verdict;
-  const failed = `${keys.invalid} of ${keys.total} ${keys.total === 1 ? 'key' : 'keys'}`;
+  const failed = `${keys.invalid} of ${plural(keys.total, 'key')}`;
   const lines = [
-    `Model ${plain(verdict.model)}: ${failed} failed, of ${verdict.completed} operations that completed and ` +
-      `${verdict.crashed} with unknown outcome.`,
+    `Model ${plain(verdict.model)}: ${failed} failed; ${verdict.completed} operations ` + `completed, ${verdict.crashed} with unknown outcome.`,
   ];
   if (stale.worst !== null) {
-    const what = stale.total === 1 ? 'The stale read' : `The worst of ${stale.total} stale reads`;
+    const what = stale.total === 1 ? 'Stale read' : `Stalest of ${stale.total} stale reads`;
     lines.push('', `${what}: ${plain(stale.worst.sentence)}.`);
   }
   return lines;
@@ -83,12 +82,12 @@ function pictureOf({ failure }: FailureParts, plantedBug: string | undefined): s
   const timeline = timelineOf(drawn, failure.couldNotPlace.id);
   const key = failure.key === null ? '' : `key ${failure.key}: `;
   const strong = failure.counterexample?.operations.filter(({ isWeak }) => !isWeak).length;
-  const count = strong === 1 ? 'one operation fits' : `${strong} operations fit`;
+  const count = plural(strong ?? 0, 'operation');
   const cause = plantedBug === undefined ? '' : ` (planted bug ${plantedBug})`;
-  return timelineSvg(timeline, `${key}${count} no order${cause}`);
+  return timelineSvg(timeline, `${key}${count} cannot be linearized${cause}`);
 }
 
-/** The strong ones first of all: these are the proof. */
+/** Selects the operations to draw. If there are too many, only those of the proof are kept. */
 function drawnOf(
   counterexample: ReportedCounterexample | null | undefined,
 ): readonly ReportedPart[] | undefined {
@@ -105,14 +104,14 @@ function section(
   picture: string | undefined,
 ): readonly string[] {
   const lines = [
-    failure.key === null ? '## What happened' : `## Key ${plain(failure.key)}`,
+    failure.key === null ? '## Violation' : `## Key ${plain(failure.key)}`,
     '',
     `${plain(failure.sentence)}.`,
   ];
   const { counterexample } = failure;
   const drawn = drawnOf(counterexample);
   if (counterexample === null || counterexample === undefined || drawn === undefined) {
-    lines.push('', 'No counterexample that is small enough to show was found within the budget.');
+    lines.push('', 'No counterexample small enough to show was found within the budget.');
   } else {
     lines.push('', ...meaning(counterexample, drawn.length));
     const timeline = timelineOf(drawn, failure.couldNotPlace.id);
@@ -122,10 +121,10 @@ function section(
   }
   lines.push('', ...place(failure));
   for (const fault of failure.duringFaults) {
-    lines.push('', `Fault in force: ${plain(describeFaultInForce(fault, failure.instantForm))}.`);
+    lines.push('', `Active fault: ${plain(describeFaultInForce(fault, failure.instantForm))}.`);
   }
   if (histories.length > 0) {
-    lines.push('', 'To be judged again:', '');
+    lines.push('', 'To check it again:', '');
     lines.push(
       ...fenced(
         histories.map(({ file, what }) => `gong check --model ${model} ${file}   # ${what}`),
@@ -135,7 +134,7 @@ function section(
   return lines;
 }
 
-/** What a counterexample claims. */
+/** Explains what a counterexample proves and how to read its timeline. */
 function meaning(
   { isMinimal, before, operations }: ReportedCounterexample,
   drawn: number,
@@ -147,22 +146,22 @@ function meaning(
   const sentences = [
     before === null
       ? undefined
-      : `Whatever the order of all that had happened before, it had left ${plain(before)}.`,
+      : `Every linearization of the earlier history leaves ${plain(before)}.`,
     strong === 1
-      ? 'This operation fits into no order, whatever happened to all others.'
-      : `No order of these ${strong} operations is legal, whatever happened to all others.`,
+      ? 'This operation cannot be linearized, regardless of the outcome of all others.'
+      : `These ${strong} operations cannot be linearized, regardless of the outcome of all others.`,
     isMinimal && strong > 1
-      ? 'It is minimal: were the outcome of any one of them unknown, there would be an order.'
+      ? 'The counterexample is minimal: it becomes linearizable if the outcome of any one of them is unknown.'
       : undefined,
-    isMinimal ? undefined : 'The budget ended before it was known to be minimal.',
+    isMinimal ? undefined : 'The budget ran out before the counterexample was proven minimal.',
     weak > crashed
-      ? `The proof does not need the result of ${weak - crashed} more that completed (white, or in parentheses).`
+      ? `${weak - crashed} more completed, but the proof does not need the result (white, or in parentheses).`
       : undefined,
     crashed > 0
-      ? `The outcome of ${crashed} more is unknown (dashed): once, at any time after the invocation, or never.`
+      ? `${crashed} more with unknown outcome (dashed) may take effect once at any time after ` + 'the invocation, or never.'
       : undefined,
     own
-      ? 'What came before (grey) is none of the history: Gong sums up with it what had happened.'
+      ? 'The grey operation is synthetic: it summarizes the earlier history.'
       : undefined,
     drawn < operations.length
       ? drawn === strong
@@ -178,7 +177,7 @@ function rows(operations: readonly ReportedPart[], culprit: ReportedOperation): 
     operations.flatMap((each) => [beginOf(each), endOf(each) ?? beginOf(each)]),
   );
   return table(
-    ['operation', '#', 'process', 'node', 'from', 'to', 'line', 'counts as'],
+    ['operation', '#', 'process', 'node', 'from', 'to', 'line', 'role'],
     operations.map((operation, i) => {
       const { description, isOwn, invokeTime } = operation;
       const end = operation.outcome === 'ok' ? (instants[2 * i + 1] ?? '') : '…';
@@ -197,12 +196,12 @@ function rows(operations: readonly ReportedPart[], culprit: ReportedOperation): 
 }
 
 function roleOf({ id, outcome, isWeak, isOwn }: ReportedPart, culprit: ReportedOperation): string {
-  if (isOwn) return 'what came before';
-  if (isWeak) return outcome === 'ok' ? 'done, result not needed' : 'left open';
-  return id === culprit.id ? 'done, fits nowhere' : 'done';
+  if (isOwn) return 'earlier history';
+  if (isWeak) return outcome === 'ok' ? 'done, result not needed' : 'outcome unknown';
+  return id === culprit.id ? 'done, cannot be linearized' : 'done';
 }
 
-/** In a column that says that it is a process. */
+/** Omits the word "process", because the column header has it. */
 function processCell(operation: ReportedOperation): string {
   return processOf(operation).replace(/^process /, '');
 }
@@ -212,22 +211,22 @@ function nodeOf({ node, servedBy }: ReportedOperation): string {
   return `${node ?? ''} (served by ${servedBy})`;
 }
 
-/** Where the history stopped being linearizable. */
+/** Describes the point at which the history stops being linearizable. */
 function place({ couldNotPlace, stuck, instantForm }: ReportedFailure): readonly string[] {
   const where = stuck.isExact
-    ? 'All that completed before is linearizable; with this operation no order is left:'
-    : 'By this operation the history is not linearizable; the budget ended before the first such one was known:';
+    ? 'The history is linearizable up to this operation, which cannot be linearized:'
+    : 'The history is not linearizable at this operation. The budget ran out, so an earlier ' + 'operation may already fail:';
   const lines = [where, '', `- ${plain(describeOperation(couldNotPlace, instantForm))}`];
   if (stuck.note !== null) lines.push(`- ${plain(stuck.note)}`);
   if (stuck.placed > 0) {
     const rejected = stuck.rejection === null ? '' : `: ${plain(stuck.rejection)}`;
-    lines.push(`- after a legal order of ${stuck.placed} operations before it${rejected}`);
+    lines.push(`- after a valid linearization of ${plural(stuck.placed, 'operation')}${rejected}`);
   }
   const last = stuck.lastPlaced.slice(-LAST_PLACED_MAX);
   if (last.length > 0) {
     lines.push(
       '',
-      'That order ends with:',
+      'That linearization ends with:',
       '',
       ...last.map((each) => `- ${plain(describeOperation(each, instantForm))}`),
     );

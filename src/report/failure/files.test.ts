@@ -5,7 +5,7 @@ import { judgeFile } from '../../analysis/judge/index.ts';
 import { NASTY, sampleRun } from '../testing/sample-run.ts';
 import { explainFile, writeFailure } from './files.ts';
 
-test('failure/ holds the history of each failed key, which fails by itself, with the faults', async () => {
+test('failure/ contains the history of each failed key, which includes the faults and fails on its own', async () => {
   using run = await sampleRun({ isStale: true });
   const { verdict } = await judgeFile(run.paths.history);
   await writeFailure(run.paths, verdict);
@@ -25,7 +25,7 @@ test('failure/ holds the history of each failed key, which fails by itself, with
   expect(first).toMatchObject({ index: 0, intended: 0.9e9 });
 });
 
-test('the counterexample alone is invalid, and valid when any of its operations is left out', async () => {
+test('the written counterexample is minimal and fails when checked on its own', async () => {
   using run = await sampleRun({ isStale: true });
   const { verdict } = await judgeFile(run.paths.history);
   await writeFailure(run.paths, verdict);
@@ -39,7 +39,7 @@ test('the counterexample alone is invalid, and valid when any of its operations 
   );
 });
 
-test('a file is explained where it is asked for, in words and pictures that hold no script', async () => {
+test('the explanation of a history file goes to the given directory, and its images contain no script', async () => {
   using run = await sampleRun({ isStale: true, key: NASTY });
   const { verdict } = await judgeFile(run.paths.history);
   const directory = join(run.paths.root, 'here');
@@ -48,7 +48,7 @@ test('a file is explained where it is asked for, in words and pictures that hold
   const text = readFileSync(written, 'utf8');
   expect(text).toContain('![Timeline](explain-1.svg)');
   expect(text).toContain('gong check --model cas-register explain-1.jsonl');
-  expect(text).toContain('Fault in force: partition:leader-minority of n1');
+  expect(text).toContain('Active fault: partition:leader-minority of n1');
   expect(readdirSync(directory).toSorted()).toEqual([
     'explain-1.jsonl',
     'explain-1.svg',
@@ -61,7 +61,7 @@ test('a file is explained where it is asked for, in words and pictures that hold
   expect(picture).not.toContain('\u202E');
 });
 
-test('written again it is the same, byte for byte', async () => {
+test('writing failure/ twice produces identical files', async () => {
   using run = await sampleRun({ isStale: true, key: NASTY });
   const { verdict } = await judgeFile(run.paths.history, { now: () => 0 });
   const read = (): readonly string[] =>
@@ -75,7 +75,7 @@ test('written again it is the same, byte for byte', async () => {
   expect(first).toHaveLength(4);
 });
 
-test('two keys whose names make the same file name get a file each', async () => {
+test('two keys that map to the same file name get separate files', async () => {
   using run = await sampleRun({ isStale: true, key: 'a/b' });
   const { verdict } = await judgeFile(run.paths.history);
   const [failure] = verdict.failures;

@@ -15,7 +15,7 @@ import { MinimalHistory } from './minimal-history.ts';
 import { type JudgeVerdict, type ReportedFailure, failuresInOrder } from '../../results/verdict.ts';
 import { isolationMarkdown } from '../isolation/markdown.ts';
 
-/** Keys that are explained, and whose histories are written out. */
+/** The maximum number of keys that are explained and whose histories are written. */
 const KEYS_MAX = 5;
 /**
  * How much of a file is read again for the original events of its counterexamples. Later
@@ -24,11 +24,11 @@ const KEYS_MAX = 5;
 const CHUNKS_MAX = 2;
 
 /**
- * `failure/`: the explanation with its pictures, the minimal counterexample of each key that failed, and the
- * history of that key (with all faults); `gong check` judges both by themselves. The history is read once, and
- * memory does not grow with it. A run that broke its isolation level gets the explanation alone.
+ * Writes `failure/`: the explanation with its images, and for each failed key the minimal
+ * counterexample and the key's history with all faults. `gong check` can check both files. The
+ * history is streamed once. An isolation violation gets only the explanation.
  *
- * @param signal - when it aborts, the histories of the keys are left out
+ * @param signal - if aborted, the histories of the keys are omitted
  * @throws UserError (`infrastructure`, GONG-E041)
  */
 export async function writeFailure(
@@ -51,9 +51,9 @@ export async function writeFailure(
 }
 
 /**
- * The same for a history that is no run: the explanation, its pictures and the counterexamples.
+ * Writes the explanation, images and counterexamples for a history file outside a run directory.
  *
- * @param stem - what the names of the files begin with
+ * @param stem - the prefix of the file names
  * @returns the path of the explanation
  * @throws UserError (`infrastructure`, GONG-E041)
  */
@@ -107,7 +107,7 @@ async function writeExplanation(
     readonly verdict: JudgeVerdict;
     readonly failures: readonly ReportedFailure[];
     readonly minimal: readonly MinimalHistory[];
-    /** The history of each key, by its key. */
+    /** The name of each key's history file. */
     readonly files: ReadonlyMap<string | null, string>;
   },
 ): Promise<void> {
@@ -119,10 +119,10 @@ async function writeExplanation(
     const file = `${stem}-${i + 1}.jsonl`;
     if (lines.length > 0) {
       await writeWhole(path.join(directory, file), lines.join(''));
-      histories.push({ what: 'the counterexample alone', file });
+      histories.push({ what: 'the counterexample', file });
     }
     const whole = files.get(failure.key);
-    if (whole !== undefined) histories.push({ what: 'all of this key', file: whole });
+    if (whole !== undefined) histories.push({ what: 'the full history of this key', file: whole });
     explained.push({ failure, histories });
   }
   const plantedBug = minimal[0]?.plantedBug;
@@ -139,7 +139,7 @@ async function writeExplanation(
 /**
  * Writes the history of each key atomically, and passes all events to the counterexamples.
  *
- * @returns false when it was interrupted and wrote nothing
+ * @returns false if it was interrupted and wrote nothing
  */
 async function writeHistories(
   { history, failureDir }: RunPaths,
@@ -169,7 +169,10 @@ async function writeHistories(
   return true;
 }
 
-/** The events before the first malformed line, if there is one: what was judged had none. */
+/**
+ * Yields the events up to the first malformed line. The checked part of the history has no such
+ * line.
+ */
 async function* chunksOf(
   history: string,
   reading?: Reading,
@@ -182,7 +185,7 @@ async function* chunksOf(
   }
 }
 
-/** The history of one key, numbered anew. */
+/** Writes the history of one key with renumbered events. */
 class Extract {
   readonly #path: string;
   readonly #writer: LineWriter;
@@ -206,13 +209,13 @@ class Extract {
     try {
       this.#writer.close();
     } catch {
-      // Why it cannot be written is on its way to the user.
+      // The original write error is already being reported.
     }
     await rm(this.#writer.path, { force: true });
   }
 }
 
-/** A file name for each key, and no two the same. */
+/** Assigns a unique file name to each key. */
 function namesOf(keys: readonly (string | null)[]): ReadonlyMap<string | null, string> {
   const names = new Map<string | null, string>();
   const taken = new Set<string>();

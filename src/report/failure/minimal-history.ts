@@ -2,7 +2,7 @@ import { writeJsonlLine, type HistoryEvent } from '../../../checker/index.ts';
 import type { ReportedFailure, ReportedPart } from '../../results/verdict.ts';
 import { plantedBugIn } from '../../results/planted-bug.ts';
 
-/** No process of a history has an id near this one. */
+/** A process id far above those of any real history. */
 const FRESH_PROCESS = 1_000_000_000;
 
 /**
@@ -12,7 +12,7 @@ const FRESH_PROCESS = 1_000_000_000;
  */
 export class MinimalHistory {
   readonly #parts: readonly ReportedPart[];
-  /** Positions of the original events that the counterexample contains. */
+  /** The positions of the original events that the counterexample contains. */
   readonly #wanted: ReadonlySet<number | null>;
   readonly #originals = new Map<number, HistoryEvent>();
   /** The event that names a planted bug. */
@@ -29,12 +29,12 @@ export class MinimalHistory {
     return this.#mark === undefined ? undefined : plantedBugIn(this.#mark);
   }
 
-  /** True when all original events were added. */
+  /** True once all original events have been added. */
   get isWhole(): boolean {
     return this.#originals.size === this.#wanted.size;
   }
 
-  /** Takes the next event of the whole history. */
+  /** Takes the next event of the full history. */
   add(event: HistoryEvent): void {
     if (plantedBugIn(event) !== undefined) this.#mark = event;
     if (this.#wanted.has(event.index)) this.#originals.set(event.index, event);
@@ -78,7 +78,7 @@ export class MinimalHistory {
   }
 }
 
-/** The events of an operation as far as the verdict has them, at their positions in the history. */
+/** Reconstructs the events of an operation from the verdict, at their positions in the history. */
 function eventsOf(part: ReportedPart): readonly HistoryEvent[] {
   const { id, process, f, key, input, output, applied, node, servedBy, returnIndex } = part;
   const common = { process, f, ...(key !== null && { key }), ...(node !== null && { node }) };

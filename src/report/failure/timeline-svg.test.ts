@@ -3,7 +3,7 @@ import type { Timeline } from './timeline.ts';
 import { timelineSvg } from './timeline-svg.ts';
 import type { ReportedPart } from '../../results/verdict.ts';
 
-test('a label ends before its bar does, in the widest of the fonts it may be shown in', () => {
+test('an SVG timeline label fits inside its bar in the widest supported font', () => {
   const operation = (value: string): ReportedPart => ({
     id: 0,
     line: 1,
@@ -42,7 +42,7 @@ test('a label ends before its bar does, in the widest of the fonts it may be sho
   }));
   expect(labels).toHaveLength(3);
   expect(Math.max(...labels.map(({ length }) => length))).toBeGreaterThan(40);
-  // DejaVu Sans Mono takes 7.23 px at 12 px; the label begins 8 px behind the bar's beginning.
+  // DejaVu Sans Mono is 7.23 px wide at 12 px, and the label starts 8 px into the bar.
   for (const { width, length } of labels) {
     expect(width).toBeGreaterThanOrEqual(8 + 7.23 * length + 4);
   }

@@ -5,11 +5,11 @@ import { writeXml, type XmlElement } from '../xml.ts';
 const MARGIN = 16;
 const LANE_HEIGHT = 44;
 const BAR_HEIGHT = 22;
-/** Of one character of a label, at 12 px, of the widest of the fonts that it may be shown in. */
+/** The width of one character at 12 px in the widest of the listed fonts. */
 const CHARACTER = 7.25;
 const GAP_MIN = 34;
 const AXIS_HEIGHT = 84;
-/** What the turned instant of the last event needs. */
+/** The space that the rotated timestamp of the last event needs. */
 const LAST_INSTANT = 66;
 const LABEL_MAX = 40;
 
@@ -26,9 +26,9 @@ const COLOURS = {
 } as const;
 
 /**
- * A timeline as a picture: plain SVG, no script, no font, no link. A lane for each process, a bar from each
- * invocation to its completion. A bar is white if the proof does not need the result. An operation that never
- * completed is hatched and dashed up to the end. Events stand in their order, with their instants below.
+ * Renders a timeline as self-contained SVG, with one lane per process and one bar per operation. A
+ * bar is white if the proof does not need the result, and hatched if the operation never completed.
+ * Events are evenly spaced, with their timestamps below.
  */
 export function timelineSvg(timeline: Timeline, title: string): string {
   const { lanes, instants } = timeline;
@@ -82,19 +82,19 @@ export function timelineSvg(timeline: Timeline, title: string): string {
 }
 
 function legendOf(bars: readonly Bar[]): string {
-  const parts = ['in the order of events, not to scale'];
-  if (bars.some(({ isCulprit }) => isCulprit)) parts.push('red: fits nowhere');
+  const parts = ['events in order, not to scale'];
+  if (bars.some(({ isCulprit }) => isCulprit)) parts.push('red: cannot be linearized');
   if (
     bars.some(({ end, operation }) => end !== undefined && operation.isWeak && !operation.isOwn)
   ) {
     parts.push('white: result not needed');
   }
-  if (bars.some(({ end }) => end === undefined)) parts.push('dashed: at any time, or never');
-  if (bars.some(({ operation }) => operation.isOwn)) parts.push('grey: what came before');
+  if (bars.some(({ end }) => end === undefined)) parts.push('dashed: outcome unknown');
+  if (bars.some(({ operation }) => operation.isOwn)) parts.push('grey: earlier history');
   return parts.join(' · ');
 }
 
-/** The x of each event: every bar has room for its label. */
+/** Returns the x coordinate of each event, so that every bar fits its label. */
 function placesOf({ lanes, instants }: Timeline, left: number): readonly number[] {
   const ending = new Map(lanes.flatMap(({ bars }) => bars).map((bar) => [bar.end, bar]));
   const places: number[] = [];
@@ -143,7 +143,7 @@ function barOf(
   ];
 }
 
-/** Instants below their events, turned so that they have room. */
+/** Renders the timestamps below their events, rotated so that they do not overlap. */
 function axis(
   instants: readonly (Instant | undefined)[],
   places: readonly number[],

@@ -10,7 +10,7 @@ function operation(parts: Partial<ReportedPart>): ReportedPart {
   return { id: 0, process: 3, ...plain, ...what, ...times, ...node, ...parts };
 }
 
-test('a lane has the name of its process, and events have lines where the file has no times', () => {
+test('lanes are named after processes, and line numbers replace missing timestamps', () => {
   const timeless = { invokeTime: null, returnTime: null, line: 7, returnLine: 9 };
   const named = operation({ processName: 'client-0', ...timeless });
   const { lanes, instants } = timelineOf([named, operation({ id: 2, returnIndex: 3 })], 0);
@@ -18,7 +18,7 @@ test('a lane has the name of its process, and events have lines where the file h
   expect(instantsText(instants)).toEqual(['line 7', 'line 9', '0.001 s', '0.002 s']);
 });
 
-test('instants are as exact as it takes to tell them apart', () => {
+test('timestamps get as many digits as needed to distinguish them', () => {
   expect(instantsText([1e6, 2e6])).toEqual(['0.001 s', '0.002 s']);
   expect(instantsText([5_000_100_000, 5_000_200_000])).toEqual(['5.000100 s', '5.000200 s']);
   expect(instantsText([100_000, 200_000])).toEqual(['100 µs', '200 µs']);

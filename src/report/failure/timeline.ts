@@ -3,42 +3,41 @@ import { formatInstant } from '../../lib/duration.ts';
 import { processOf } from '../../results/operation-text.ts';
 import type { ReportedOperation, ReportedPart } from '../../results/verdict.ts';
 
-/** One operation as a bar: from where to where, in the order of events. */
+/** One operation of a timeline, positioned by event order. */
 export interface Bar {
   readonly operation: ReportedPart;
-  /** Its number in the table, from 1. */
+  /** The operation's number in the table, from 1. */
   readonly number: number;
-  /** Place of its invocation among the events that are drawn, from 0. */
+  /** The position of the invocation among the drawn events, from 0. */
   readonly begin: number;
-  /** Place of its completion; undefined if it never completed. */
+  /** The position of the completion; undefined if the operation never completed. */
   readonly end: number | undefined;
-  /** True for the one that no order can hold. */
+  /** True for the operation that cannot be linearized. */
   readonly isCulprit: boolean;
 }
 
 export interface Lane {
   readonly title: string;
-  /** From left to right. They do not overlap. */
+  /** The bars from left to right. They do not overlap. */
   readonly bars: readonly Bar[];
 }
 
-/** What both timelines draw. */
+/** The layout that the text and SVG timelines share. */
 export interface Timeline {
   readonly lanes: readonly Lane[];
-  /** Of each event that is drawn, in order; undefined for the checker's own. */
+  /** The timestamp of each drawn event; undefined for synthetic events. */
   readonly instants: readonly (Instant | undefined)[];
 }
 
-/** Nanoseconds since the run began; or what is told instead, where the file has no times: `line 7`. */
+/** Nanoseconds since the start of the run, or a label such as `line 7` if the file has no times. */
 export type Instant = number | string;
 
 /**
- * Orders the events of a counterexample: a lane for each process, the checker's own write first. A process
- * whose operations overlap gets several lanes. Events are
- * drawn one after the other; how long it took between two is told, not drawn, since it may be microseconds
- * here and minutes there.
+ * Lays out a counterexample with one lane per process and the synthetic operation first. A process
+ * with overlapping operations gets several lanes. Events are evenly spaced, because real gaps range
+ * from microseconds to minutes.
  *
- * @param culprit - id of the operation that no order can hold
+ * @param culprit - the id of the operation that cannot be linearized
  */
 export function timelineOf(operations: readonly ReportedPart[], culprit: number): Timeline {
   const events = operations
@@ -78,7 +77,7 @@ export function beginOf(operation: ReportedOperation): Instant {
   return operation.invokeTime ?? `line ${operation.line}`;
 }
 
-/** Undefined where it never completed. */
+/** Returns undefined if the operation never completed. */
 export function endOf({ returnTime, returnLine }: ReportedOperation): Instant | undefined {
   return returnTime ?? (returnLine === undefined ? undefined : `line ${returnLine}`);
 }
@@ -87,13 +86,13 @@ function laneOf(operation: ReportedPart): string {
   return operation.isOwn ? 'before' : processOf(operation);
 }
 
-/** What a bar says: the call and its answer, without the key that all share. */
+/** Returns the label of a bar: the call and its result, without the key that all bars share. */
 export function labelOf({ operation }: Bar): string {
   const { description, key } = operation;
   return key === null ? description : description.replace(` of ${key}`, '');
 }
 
-/** `0.010 s`, more exact where milliseconds do not tell the events apart. */
+/** Formats timestamps as `0.010 s`, with more digits if needed to distinguish them. */
 export function instantsText(instants: readonly (Instant | undefined)[]): readonly string[] {
   const isEarly = instants.every((instant) => typeof instant !== 'number' || instant < 1e6);
   const forms: readonly InstantForm[] = isEarly ? [3, 'µs', 'ns'] : [3, 6, 9];

@@ -17,9 +17,9 @@ import { told } from './texts.ts';
 const NODES_TOLD_MAX = 8;
 
 /**
- * The five questions that a person asks of a failed night, answered from the evidence alone.
+ * Answers the five standard questions about a violation from the recorded evidence.
  *
- * @param fateOfMissedWrite - whether others saw the write that the worst stale read missed
+ * @param fateOfMissedWrite - whether other operations saw the write that the stalest read missed
  */
 export function answersOf(
   { verdict, manifest, faults }: RunRecord,
@@ -35,11 +35,11 @@ export function answersOf(
     lostWrite(first, stale, fateOfMissedWrite),
     { question: 'Which node served it?', answer: servers(first, all) },
     {
-      question: 'What was broken then?',
+      question: 'Which faults were active?',
       answer: [brokenThen(first)],
       ...(first.faults.length === 0
         ? undefined
-        : { more: { text: 'what was seen of each fault', href: '#faults' } }),
+        : { more: { text: 'observed effects of each fault', href: '#faults' } }),
     },
     {
       question: 'Does it happen without the fault?',
@@ -51,10 +51,10 @@ export function answersOf(
   ];
   if (manifest !== undefined) {
     answers.push({
-      question: 'How do I see it again?',
-      answer: ['The same plan of faults and the same operations; real processes differ in time.'],
+      question: 'How do I reproduce it?',
+      answer: ['This command repeats the fault plan and the operations. Timing differs from run to run.'],
       command: commandOf(manifest),
-      more: { text: 'other ways', href: '#again' },
+      more: { text: 'other commands', href: '#again' },
     });
   }
   return answers.map((each) => ({ ...each, answer: each.answer.map((line) => told(line, 1_000)) }));
@@ -65,19 +65,19 @@ function lostWrite(
   stale: ReportedStaleRead | undefined,
   fate: string | undefined,
 ): Answer {
-  const more = { text: 'see it among the others', href: `#line-${operation.line}` };
+  const more = { text: 'show in the timeline', href: `#line-${operation.line}` };
   if (stale === undefined) {
-    return { question: 'What does not fit?', answer: [sentence, `${where(operation)}.`], more };
+    return { question: 'Which operation cannot be linearized?', answer: [sentence, `${where(operation)}.`], more };
   }
   const { read, overwrittenBy: write, staleByNs } = stale;
-  const late = staleByNs === null ? '' : `, ${formatDuration(staleByNs)} after that`;
+  const late = staleByNs === null ? '' : `, ${formatDuration(staleByNs)} later`;
   const acknowledged =
     write.returnTime === null ? '' : `, acknowledged at ${formatInstant(write.returnTime)}`;
   return {
     question: 'Which write was lost?',
     answer: [
       `${where(write)}${acknowledged}.`,
-      `It was missing when ${processOf(read)} asked${late}: ${read.description}, line ${read.line}.`,
+      `It was missing when ${processOf(read)} read${late}: ${read.description}, line ${read.line}.`,
       ...(fate === undefined ? [] : [fate]),
     ],
     more,
@@ -93,23 +93,23 @@ function servers(first: Culprit, all: readonly Culprit[]): readonly string[] {
   const { servedBy, node } = first.operation;
   const answer =
     servedBy !== null
-      ? `${servedBy} answered${node === null || node === servedBy ? '' : `; ${node} was asked`}.`
+      ? `${servedBy} served ` + `it${node === null || node === servedBy ? '' : `; the request was sent to ${node}`}.`
       : node === null
-        ? 'The history does not say.'
-        : `${node} was asked; its answer does not say who served it.`;
+        ? 'The history does not record the node.'
+        : `The request was sent to ${node}; the response does not name the node that served it.`;
   if (all.length === 1) return [answer];
   const counts = [...Map.groupBy(all, (each) => each.node ?? '?')]
     .map(([name, { length }]) => ({ name, length }))
     .toSorted((a, b) => b.length - a.length);
-  const told = counts.slice(0, NODES_TOLD_MAX).map(({ name, length }) => `${name} ${length}`);
-  return [answer, `Of ${all.length} failed keys: ${told.join(', ')}.`];
+  const listed = counts.slice(0, NODES_TOLD_MAX).map(({ name, length }) => `${name} ${length}`);
+  return [answer, `The ${all.length} failed keys by node: ${listed.join(', ')}.`];
 }
 
 function brokenThen({ faults, node }: Culprit): string {
-  if (faults.length === 0) return 'Nothing that Gong knows of: no fault was in force.';
+  if (faults.length === 0) return 'No injected fault was active.';
   const isVictim = faults.some(({ victims }) => node !== null && victims.includes(node));
   const text = faults.map((fault) => describeFaultInForce(fault)).join(' and ');
-  return `${text}${isVictim ? `; ${node} was hit by it` : ''}.`;
+  return `${text}${isVictim ? `; ${node} was affected` : ''}.`;
 }
 
 function withoutFault(
@@ -119,9 +119,9 @@ function withoutFault(
 ): readonly string[] {
   if (!hadFaults) return ['Yes: this run had no faults.'];
   const calm = all.filter(({ faults }) => faults.length === 0).length;
-  const of = all.length < keys.invalid ? `the ${all.length} that are told of` : `${all.length}`;
+  const of = all.length < keys.invalid ? `the ${all.length} listed` : `${all.length}`;
   if (calm === 0) {
-    return [`Not in this run: of ${of} failed keys, each failed while a fault was in force. Try:`];
+    return [`Not in this run: all of ${of} failed keys failed during a fault. To test without faults:`];
   }
-  return [`Yes: of ${of} failed keys, ${calm} failed while none was in force. To be sure:`];
+  return [`Yes: ${calm} of ${of} failed keys failed while no fault was active. To confirm:`];
 }

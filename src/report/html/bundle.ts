@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 
-/** The page's own program and its looks, as texts. */
+/** The bundled script and style sheet of the report page. */
 export interface PageBundle {
   readonly script: string;
   readonly style: string;
@@ -9,7 +9,10 @@ export interface PageBundle {
 
 let made: Promise<PageBundle> | undefined;
 
-/** Made on first use in a clone, which runs its sources; the published package has it inside (src/dev/build). */
+/**
+ * Returns the bundle. A clone builds it on first use, and the published package includes it
+ * (src/dev/build).
+ */
 export async function pageBundle(): Promise<PageBundle> {
   made ??= bundlePage();
   return made;
@@ -27,14 +30,14 @@ async function bundlePage(): Promise<PageBundle> {
     write: false,
     format: 'iife',
     target: ['chrome109', 'firefox115', 'safari16'],
-    // Not the project's own: it is about Node.
+    // The project's tsconfig targets Node and must not apply here.
     tsconfigRaw: {},
     legalComments: 'none',
     logLevel: 'error',
   });
   const textOf = (ending: string): string =>
     outputFiles.find(({ path }) => path.endsWith(ending))?.text ?? '';
-  // Copies of the charts' library carry its licence.
+  // Every copy of the chart library must include its licence.
   const licence = await readFile(
     fileURLToPath(new URL('../../../node_modules/uplot/LICENSE', import.meta.url)),
     'utf8',

@@ -17,11 +17,11 @@ import { readLanes } from './lanes.ts';
 import { stalePointsOf } from './stale-reads.ts';
 import { told } from './texts.ts';
 
-/** Of faults that no nemesis of today knows. */
+/** The colours for fault kinds that this version does not know. */
 const UNKNOWN_BAND = { light: '#57606a', dark: '#9da7b3' } as const;
 const FAULTS_MAX = 500;
 
-/** Everything on the time axis; null when there is nothing to draw. */
+/** Builds the data of all charts; null if there is nothing to draw. */
 export async function chartsOf(
   record: RunRecord,
   { cells, faults }: Pick<HistoryPass, 'cells' | 'faults'>,
@@ -41,7 +41,8 @@ export async function chartsOf(
     endNs: isCounted ? Math.max(endNs, statistics.endNs) : endNs,
     functions: drawn.functions.map((f) => told(f, 40)),
     nodes: lanes.map(({ node }) => node),
-    // What was seen of a fault is written at the end of a run: until then only its times are known.
+    // Fault records are written at the end of a run. Until then, only the times in the history are
+    // known.
     faults:
       record.faults.length > 0 ? faultsOf(record) : faults.map((span) => spanned(span, endNs)),
     quantiles: statistics === undefined ? null : quantilesOf(statistics),
@@ -72,7 +73,7 @@ function spanned(span: FaultSpan, endNs: number): PageFault {
   const { fault = 0, kind, shape, victims, beginNs, endNs: healNs } = span;
   const { light, dark } = nemeses.get(kind)?.band ?? UNKNOWN_BAND;
   const name = told(nameOf(kind, shape), 80);
-  const until = healNs === null ? 'in force' : `until ${formatInstant(healNs)}`;
+  const until = healNs === null ? 'still active' : `until ${formatInstant(healNs)}`;
   return {
     number: fault + 1,
     name,
@@ -85,7 +86,7 @@ function spanned(span: FaultSpan, endNs: number): PageFault {
   };
 }
 
-/** Of all operations together; the series tells them by function. */
+/** Computes quantiles over all operations by merging the per-function series. */
 function quantilesOf({ series }: RunStatisticsSnapshot): Quantiles {
   const stretches = [...Map.groupBy(series.points, ({ startNs }) => startNs)];
   const latencies = stretches.map(([, points]) => ({
@@ -102,13 +103,13 @@ function quantilesOf({ series }: RunStatisticsSnapshot): Quantiles {
 }
 
 function unavailableOf(statistics: RunStatisticsSnapshot): readonly Unavailable[] {
-  // Runs of the first released version did not tell all of them.
+  // Runs of the first release did not record the windows.
   const windows = statistics.unavailabilityWindows?.all.windows ?? [];
   return windows.map(({ startNs, endNs, durationNs, fault }) => ({
     startNs,
     endNs,
     sentence:
-      `nothing succeeded for ${formatDuration(durationNs)}, from ${formatInstant(startNs)}` +
+      `unavailable for ${formatDuration(durationNs)}, from ${formatInstant(startNs)}` +
       (fault === null ? '' : `, ${fault.when} fault ${fault.fault + 1}, ${told(fault.name, 80)}`),
   }));
 }

@@ -2,22 +2,22 @@ import type { HistoryEvent } from '../../../checker/index.ts';
 import type { Violation } from '../browser/data.ts';
 import { told } from './texts.ts';
 
-/** From the beginning of a fault to its healing, as the run wrote both into its history. */
+/** The span from the start of a fault to its healing, as recorded in the history. */
 export interface FaultSpan {
-  /** From 0; undefined where the history does not number its faults. */
+  /** The fault's index, from 0; undefined if the history does not number its faults. */
   readonly fault: number | undefined;
   readonly kind: string;
   readonly shape: string | undefined;
   readonly victims: readonly string[];
-  /** Position in the history, and the time. */
+  /** The history position of the start event. */
   readonly begin: number;
   readonly beginNs: number;
-  /** Null: it is in force until the end. */
+  /** Null if the fault stays active until the end. */
   readonly end: number | null;
   readonly endNs: number | null;
 }
 
-/** Notes the faults of a history event by event. */
+/** Collects the faults of a history, one event at a time. */
 export class FaultSpans {
   readonly #spans: FaultSpan[] = [];
 
@@ -49,7 +49,7 @@ export class FaultSpans {
     }
   }
 
-  /** As the history around a violation names them. */
+  /** Returns the faults in the form that the violation timeline uses. */
   named(): Violation['faults'] {
     return this.#spans.map(({ fault, kind, shape, victims, begin, end }) => ({
       name: told(`${fault === undefined ? '' : `fault ${fault + 1}, `}${nameOf(kind, shape)}`, 80),

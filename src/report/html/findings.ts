@@ -9,7 +9,7 @@ import { told } from './texts.ts';
 
 const LINES_MAX = 60;
 
-/** What a run found beside the verdict, the worst first. */
+/** Lists the results of a run other than the verdict, with problems first. */
 export function findingsOf(record: RunRecord): readonly Finding[] {
   const findings = [
     anomalies(record),
@@ -18,7 +18,7 @@ export function findingsOf(record: RunRecord): readonly Finding[] {
     thresholds(record),
     beside(record),
     known(record),
-    { title: 'What is missing', tone: 'doubt', lines: record.missing } as const,
+    { title: 'Missing data', tone: 'doubt', lines: record.missing } as const,
   ];
   return findings
     .filter(({ lines }) => lines.length > 0)
@@ -35,22 +35,22 @@ function anomalies({ outcome }: RunRecord): Finding {
 function crashes({ exits }: RunRecord): Finding {
   const { told: crashed, more } = crashesOf(exits);
   const lines = crashed.flatMap(({ node, sentence, lastLines = [] }) => [
-    `${sentence}${lastLines.length === 0 ? '' : `; its last lines, of logs/${node}.log:`}`,
+    `${sentence}${lastLines.length === 0 ? '' : `; last lines of logs/${node}.log:`}`,
     ...lastLines,
   ]);
   if (more > 0) lines.push(`… and ${more} more`);
-  return { title: 'Nodes that crashed', tone: 'bad', lines };
+  return { title: 'Node crashes', tone: 'bad', lines };
 }
 
 function gates({ gateFailures, outcome }: RunRecord): Finding {
   const kept = outcome?.gatesKept ?? [];
   if (gateFailures.length === 0) {
-    const lines = kept.length === 0 ? [] : [`all ${kept.length} kept: ${kept.join(', ')}`];
-    return { title: 'Gates: what a run must prove', tone: 'good', lines };
+    const lines = kept.length === 0 ? [] : [`${kept.length} passed: ${kept.join(', ')}`];
+    return { title: 'Sanity checks', tone: 'good', lines };
   }
   const lines = gateFailures.map(({ gate, sentence }) => `${gate}: ${sentence}`);
-  if (kept.length > 0) lines.push(`${kept.length} others kept`);
-  return { title: 'Gates: this run proved nothing', tone: 'bad', lines };
+  if (kept.length > 0) lines.push(`${plural(kept.length, 'other check')} passed`);
+  return { title: 'Sanity checks failed: this run proved nothing', tone: 'bad', lines };
 }
 
 function thresholds({ statistics }: RunRecord): Finding {
@@ -69,7 +69,7 @@ function beside({ exits, outcome, verdict }: RunRecord): Finding {
   for (const { key, reason } of verdict?.unknown ?? []) {
     lines.push(`${key === null ? 'the object' : `key ${told(key)}`} was not decided (${reason})`);
   }
-  return { title: 'What went wrong beside', tone: 'doubt', lines };
+  return { title: 'Other problems', tone: 'doubt', lines };
 }
 
 function known({ outcome }: RunRecord): Finding {

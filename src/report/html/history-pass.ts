@@ -6,9 +6,9 @@ import { type FaultSpan, FaultSpans } from './fault-spans.ts';
 import { OperationCells } from './operation-cells.ts';
 import { ViolationContext } from './violation-context.ts';
 
-/** Failed keys that are shown; `verdict.json` has more. */
+/** The maximum number of failed keys on the page. `verdict.json` may list more. */
 const VIOLATIONS_MAX = 50;
-/** Operations around all of them together, and around each. */
+/** The maximum number of surrounding operations, in total and per key. */
 const OTHERS_MAX = 6_000;
 const OTHERS_EACH_MAX = 200;
 
@@ -18,13 +18,16 @@ export interface HistoryPass {
   readonly cells: OperationCells;
   readonly violations: readonly Violation[];
   readonly faults: readonly FaultSpan[];
-  /** What became of the write that the worst stale read missed; undefined when none was. */
+  /**
+   * Whether other operations saw the write that the stalest read missed; undefined without a stale
+   * read.
+   */
   readonly fateOfMissedWrite: string | undefined;
-  /** Why the page knows only the beginning; undefined when it knows all. */
+  /** The reason if only part of the history could be read. */
   readonly problem: string | undefined;
 }
 
-/** Reads the history once, for all that the page shows of it. Memory does not grow with it. */
+/** Collects everything that the page needs in one pass over the history, with bounded memory. */
 export async function readForPage(
   history: string | undefined,
   verdict: JudgeVerdict | undefined,

@@ -1,4 +1,4 @@
-/** Text that is HTML already, and is not escaped again. */
+/** Markup that is already safe and is not escaped again. */
 export class Html {
   readonly text: string;
 
@@ -17,7 +17,10 @@ const ENTITIES: Readonly<Record<string, string>> = {
   "'": '&#39;',
 };
 
-/** Escapes everything that stands in `${}` unless it is Html: what runs recorded is untrusted. */
+/**
+ * A template tag that escapes every interpolated value except `Html`, because recorded data is
+ * untrusted.
+ */
 export function html(strings: TemplateStringsArray, ...parts: readonly Part[]): Html {
   return new Html(strings.map((text, i) => text + textOf(parts[i])).join(''));
 }

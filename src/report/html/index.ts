@@ -5,7 +5,7 @@ import type { RunRecord } from '../record.ts';
 import { pageDocument } from './document.ts';
 import { pageDataOf } from './page-data.ts';
 
-/** `report.html`: the run as a page. */
+/** The report format for `report.html`. */
 export const reportPage: ReportFormat = {
   name: 'report.html',
   isDue: (_, { html = true }) => html,
@@ -17,16 +17,16 @@ export const reportPage: ReportFormat = {
 };
 
 /**
- * The page, and why it tells less than all.
+ * Renders the report page, and returns the reason if it is incomplete.
  *
- * @param changes - what it says differently, such as of a run that goes on
+ * @param changes - overrides of the page data, for example for a run in progress
  */
 export async function pageOf(
   record: RunRecord,
   usualSettings: ReportOptions['usualSettings'] = {},
   changes: Partial<PageData> = {},
 ): Promise<{ readonly text: string; readonly problem: string | undefined }> {
-  // A text of some size: only who writes a page loads it.
+  // The bundle is large, so it is loaded only when a page is rendered.
   const { pageBundle } = await import('./bundle.ts');
   const [bundle, { data, problem }] = await Promise.all([
     pageBundle(),

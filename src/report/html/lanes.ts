@@ -2,10 +2,10 @@ import { existsSync } from 'node:fs';
 import type { Lane, LaneStretch } from '../browser/data.ts';
 import { type ClusterEvent, readClusterLog } from '../../results/cluster-log.ts';
 
-/** Changes that are kept of one node: one in a loop of elections would fill the page. */
+/** The maximum number of role changes per node. An election loop would otherwise fill the page. */
 const STRETCHES_MAX = 1_000;
 
-/** A lane under way. */
+/** Builds the lane of one node from its status events. */
 class NodeLane {
   readonly #stretches: { startNs: number; endNs: number; role: string; term: number | null }[] = [];
   readonly #restartsNs: number[] = [];
@@ -38,7 +38,7 @@ class NodeLane {
   }
 }
 
-/** What each node said of itself over time; what can be read of a damaged log. */
+/** Reads the role and term of each node over time. A corrupt log is read as far as possible. */
 export async function readLanes(path: string): Promise<readonly Lane[]> {
   const lanes = new Map<string, NodeLane>();
   if (!existsSync(path)) return [];
@@ -50,7 +50,7 @@ export async function readLanes(path: string): Promise<readonly Lane[]> {
       lane.add(event);
     }
   } catch {
-    // The record names it as damaged.
+    // `readRunRecord` already reports the corrupt log.
   }
   return [...lanes]
     .map(([node, lane]) => lane.lane(node))

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { HistoryEvent } from '../../../checker/index.ts';
 import { OperationCells, POINTS_MAX } from './operation-cells.ts';
 
-/** Operations one after the other, a tenth of a second apart, each of which takes two milliseconds. */
+/** Counts sequential operations that start 100 ms apart and take 2 ms each. */
 function cellsOf(operations: number): OperationCells {
   const cells = new OperationCells();
   for (let i = 0; i < operations; i++) {
@@ -16,7 +16,7 @@ function cellsOf(operations: number): OperationCells {
 
 const sum = (counts: readonly number[]): number => counts.reduce((a, b) => a + b, 0);
 
-test('few operations are points, more are counted by place; none is lost in either', () => {
+test('the latency chart switches from points to a density without losing operations', () => {
   const few = cellsOf(POINTS_MAX).result();
   expect(few.density).toBeNull();
   expect(few.points?.timeUs).toHaveLength(POINTS_MAX);
@@ -27,11 +27,11 @@ test('few operations are points, more are counted by place; none is lost in eith
   expect(sum(many.throughput.counts.fail)).toBe((POINTS_MAX + 10) * 0.1);
 });
 
-test('a run of hours takes no more room than one of minutes', () => {
+test('the chart data of a run of many hours stays bounded', () => {
   const { density, throughput } = cellsOf(300_000).result();
   expect(density?.count.length).toBeLessThan(2_000);
   expect(throughput.counts.ok.length).toBeLessThanOrEqual(121);
-  // Ten a second, of which one fails.
+  // There are ten operations per second, and one of them fails.
   const middle = throughput.counts.ok[60] ?? 0;
   expect(middle / (throughput.widthNs / 1e9)).toBeCloseTo(9, 0);
 });

@@ -2,19 +2,19 @@ import type { Charts, Density, Points, Throughput } from '../browser/data.ts';
 import { OUTCOMES } from '../browser/data.ts';
 import type { HistoryEvent } from '../../../checker/index.ts';
 
-/** Beyond so many operations the page shows how many there are in each place, and not each of them. */
+/** Above this number of operations, the page shows a density instead of individual points. */
 export const POINTS_MAX = 20_000;
-/** So many stretches of time at most; neighbours become one when there are more. */
+/** The maximum number of time intervals. Beyond it, adjacent intervals are merged. */
 const STRETCHES_MAX = 480;
 const FIRST_WIDTH_NS = 1_000_000;
 const ROWS_PER_DECADE = 10;
-/** From a microsecond to a thousand seconds. */
+/** The latency rows range from one microsecond to a thousand seconds. */
 const ROWS_MAX = 9 * ROWS_PER_DECADE;
-/** Functions that are told apart; a history may name any number of them. */
+/** The maximum number of distinct functions. Further functions are grouped together. */
 const FUNCTIONS_MAX = 12;
 const OTHERS = '(others)';
 
-/** Counts operations by time, latency and kind. Memory does not grow with their number. */
+/** Counts operations by time, latency and kind, with bounded memory. */
 export class OperationCells {
   readonly #functions: string[] = [];
   readonly #points = {
@@ -23,7 +23,7 @@ export class OperationCells {
     kind: [] as number[],
     line: [] as number[],
   };
-  /** By `cellOf`. */
+  /** The operation counts by packed bucket index. */
   #cells = new Map<number, number>();
   #widthNs = FIRST_WIDTH_NS;
   #first: number | undefined;
@@ -56,7 +56,7 @@ export class OperationCells {
     return this.#total === 0;
   }
 
-  /** What the page draws of them. */
+  /** Returns the chart data. */
   result(): Pick<Charts, 'functions' | 'points' | 'density' | 'throughput'> {
     const hasPoints = this.#total <= POINTS_MAX;
     return {
@@ -102,7 +102,8 @@ export class OperationCells {
 
   #throughput(): Throughput {
     const first = this.#first ?? 0;
-    // Fewer stretches than there are: of a short run each would hold a handful of operations.
+    // Throughput uses wider intervals, because in a short run each would contain only a few
+    // operations.
     const step = 4;
     const start = Math.floor(first / step);
     const length = Math.floor(this.#last / step) - start + 1;
@@ -125,7 +126,7 @@ function rowOf(latencyNs: number): number {
   return Math.min(ROWS_MAX - 1, row);
 }
 
-/** One number for the place of a cell. */
+/** Packs the coordinates of a bucket into one number. */
 function cellOf(time: number, row: number, kind: number): number {
   return (time * ROWS_MAX + row) * KINDS_MAX + kind;
 }

@@ -21,7 +21,9 @@ import { countsOf } from '../isolation/wording.ts';
 const ROWS_MAX = 100;
 const PHASES = ['steady', 'fault', 'recovery'] as const;
 
-/** All that the page shows. @returns with why it knows only the beginning of the history, where it does */
+/**
+ * Builds the data of the report page. `problem` is set if only part of the history could be read.
+ */
 export async function pageDataOf(
   record: RunRecord,
   usual: UsualSettings,
@@ -45,7 +47,8 @@ export async function pageDataOf(
     findings: findingsOf(record),
     charts: await chartsOf(record, pass, staleness),
     staleReads: staleness === undefined ? null : staleReadsOf(staleness),
-    // Where the whole history was not measured, the workload may have told how old reads were.
+    // If the history was too large to measure, the staleness that the workload recorded is shown
+    // instead.
     tables: tablesOf(record, staleness === undefined),
     settings: record.manifest === undefined ? [] : settingsOf(record.manifest, usual),
     commands: commandsOf(record),
@@ -62,21 +65,21 @@ function toneOf({ verdict, outcome }: RunRecord): Tone {
 function sentenceOf({ verdict, outcome }: RunRecord): string {
   const exit =
     outcome === undefined
-      ? 'the run did not reach its end'
+      ? 'the run did not finish'
       : `exit ${outcome.exit}, ${meaningOfExit(outcome.exit)}`;
-  if (verdict === undefined) return `The history was not judged: ${exit}.`;
+  if (verdict === undefined) return `The history was not checked: ${exit}.`;
   if (verdict.transactions !== undefined) return `${countsOf(verdict.transactions)} (${exit}).`;
   const { keys, completed, valid } = verdict;
-  const of = `of ${keys.total} ${keys.total === 1 ? 'key' : 'keys'}`;
+  const of = `of ${plural(keys.total, 'key')}`;
   const { anomalies = [] } = outcome ?? {};
   const isDocumented = anomalies.length > 0 && anomalies.every((a) => a.excusedBy === 'promise');
   const weaker = isDocumented ? '; the target documents these kinds of violation' : '';
   if (valid === false) {
-    return `For ${keys.invalid} ${of} no order of the operations is legal${weaker} (${exit}).`;
+    return `The operations on ${keys.invalid} ${of} cannot be linearized${weaker} (${exit}).`;
   }
-  if (valid === 'unknown') return `For ${keys.unknown} ${of} the budget ran out (${exit}).`;
+  if (valid === 'unknown') return `The budget ran out for ${keys.unknown} ${of} (${exit}).`;
   if (completed === 0) return `No operation completed (${exit}).`;
-  return `All ${completed} operations have a legal order, key by key (${exit}).`;
+  return `All ${completed} operations are linearizable (${exit}).`;
 }
 
 function factsOf({ manifest, verdict, statistics }: RunRecord): readonly string[] {
@@ -89,19 +92,17 @@ function factsOf({ manifest, verdict, statistics }: RunRecord): readonly string[
       `${workload} on ${nodes} ${target} nodes${where} for ${optionOf(config, 'duration')}, ` +
         `reads ${optionOf(config, 'readMode')}, nemesis ${optionOf(config, 'nemesis')}`,
       `tested ${formatProgram(manifest)}`,
-      `seed ${seed}, begun ${startedAt}, Gong ${gong}`,
+      `seed ${seed}, started ${startedAt}, Gong ${gong}`,
     );
   }
   if (statistics !== undefined) {
     const { operations, okPerSecond, unavailability } = statistics;
     facts.push(
-      `${operations.ok} ok, ${operations.fail} failed, ${operations.info} with unknown outcome; ` +
-        `${Math.round(okPerSecond)} ok/s; nothing succeeded for ` +
-        `${formatDuration(unavailability.durationNs)} at most, from ${formatInstant(unavailability.startNs)}`,
+      `${operations.ok} ok, ${operations.fail} failed, ${operations.info} with unknown ` + `outcome; ${Math.round(okPerSecond)} ok/s; longest unavailability ` + `${formatDuration(unavailability.durationNs)}, from ` + `${formatInstant(unavailability.startNs)}`,
     );
   }
   if (verdict !== undefined && verdict.stale.total > 0) {
-    facts.push(`${verdict.stale.total} stale reads, by proof`);
+    facts.push(`${plural(verdict.stale.total, 'proven stale read')}`);
   }
   return facts.map((fact) => told(fact, 1_000));
 }
@@ -126,10 +127,9 @@ function tablesOf({ statistics }: RunRecord, hasAges: boolean): readonly Table[]
   const phases = PHASES.map((phase) => `${phase}: p50, p99 (count)`);
   const { steady, fault, recovery } = statistics.phaseNs;
   const note =
-    `Of the time, ${formatDuration(steady)} were steady, ${formatDuration(fault)} under a fault, ` +
-    `${formatDuration(recovery)} recovery. Latency counts from the intended start.`;
+    `Time per phase: ${formatDuration(steady)} steady, ${formatDuration(fault)} fault, ` + `${formatDuration(recovery)} recovery. Latency is measured from the scheduled start.`;
   const stale = describeStaleness(hasAges ? (statistics.staleness ?? []) : []).map((table) => ({
-    title: 'How stale reads were',
+    title: 'Stale reads',
     header: table.header,
     rows: table.rows,
     note: `${table.sentence}.`,
@@ -143,11 +143,11 @@ function tablesOf({ statistics }: RunRecord, hasAges: boolean): readonly Table[]
 function commandsOf({ manifest, historyBytes, faults }: RunRecord): readonly Command[] {
   const commands: Command[] = [];
   if (manifest !== undefined) {
-    commands.push({ about: 'the same plan of faults', command: commandOf(manifest) });
+    commands.push({ about: 'with the same fault plan', command: commandOf(manifest) });
     if (faults.length > 0) {
       const { argv, seed } = withoutFaults(manifest);
       const same = { argv: [...argv.slice(0, -2), '--schedule', 'DIR'], seed };
-      const about = 'the same nodes hit at the same time; DIR is this directory';
+      const about = 'with the same faults on the same nodes at the same times; DIR is this directory';
       commands.push({ about, command: commandOf(same) });
       commands.push({ about: 'without faults', command: commandOf(withoutFaults(manifest)) });
     }
@@ -157,12 +157,12 @@ function commandsOf({ manifest, historyBytes, faults }: RunRecord): readonly Com
     }
   }
   if (historyBytes !== undefined) {
-    commands.push({ about: 'judge the history again', command: 'npx gong check DIR' });
+    commands.push({ about: 'check the history again', command: 'npx gong check DIR' });
   }
   return commands.map(({ about, command }) => ({ about, command: told(command, 4_000) }));
 }
 
-/** Beside the page, for who wants more. */
+/** Lists the files of the run directory that the page links to. */
 function filesOf({ verdict, historyBytes }: RunRecord): readonly string[] {
   return [
     ...(verdict?.valid === false ? ['failure/explain.md'] : []),

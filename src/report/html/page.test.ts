@@ -13,10 +13,10 @@ import { type SampleRun, sampleRun } from '../testing/sample-run.ts';
 import { reportPage } from './index.ts';
 import { sideBySidePage } from './side-by-side.ts';
 
-/** A busy machine takes its time. */
+/** The timeout allows for a busy machine. */
 const PATIENT = { timeout: 240_000 };
 
-/** A run directory as commit c8fea27 left it. */
+/** A run directory written by commit c8fea27. */
 const FIRST_RELEASE = fileURLToPath(
   new URL(
     '../../dev/acceptance/testdata/released/c8fea27/results/run/20261221T020852Z-4242/',
@@ -44,7 +44,7 @@ describe.runIf(await present('chromium'))('report.html in a browser', () => {
     return show(browser, pathToFileURL(await write(run)).href);
   }
 
-  test('a run that passed says so, and shows its charts and its settings', async () => {
+  test('the page of a passed run shows the verdict, the charts and the settings', async () => {
     using run = await sampleRun();
     await using opened = await shown(run);
     const { page, complaints } = opened;
@@ -55,7 +55,7 @@ describe.runIf(await present('chromium'))('report.html in a browser', () => {
     expect(await page.locator('.faults a').innerText()).toContain(
       'partition:leader-minority on n1',
     );
-    expect(await page.locator('#settings').innerText()).toContain('All as they are by default');
+    expect(await page.locator('#settings').innerText()).toContain('default values');
     expect(complaints).toEqual([]);
   });
 
@@ -78,37 +78,37 @@ describe.runIf(await present('chromium'))('report.html in a browser', () => {
     expect(complaints).toEqual([]);
   });
 
-  test('a run that failed answers what was lost, who served it, what was broken, and how to repeat it', async () => {
+  test('the page of a failed run names the lost write, the node, the fault and the reproduction command', async () => {
     using run = await sampleRun({ isStale: true });
     await using opened = await shown(run);
     const { page, complaints } = opened;
     const answers = await page.locator('.answers dd').allInnerTexts();
     expect(answers).toEqual([
       expect.stringMatching(/^write of k1 2, by process 0 on n2, line 4, acknowledged at 3\.100 s/),
-      expect.stringMatching(/^n1 answered/),
-      expect.stringMatching(/^partition:leader-minority of n1, 2\.000 s to 8\.000 s; n1 was hit/),
+      expect.stringMatching(/^n1 served it/),
+      expect.stringMatching(/^partition:leader-minority of n1, 2\.000 s to 8\.000 s; n1 was affected/),
       expect.stringMatching(/^Not in this run(.|\n)*--nemesis none/),
       expect.stringMatching(/--nemesis partition:leader-minority --seed 7/),
     ]);
     expect(await page.locator('g.culprit').getAttribute('aria-label')).toBe(
-      'read → 1, process 1 on n1 · fault 1 hit it, fits nowhere',
+      'read → 1, process 1 on n1 · fault 1 (affected), cannot be linearized',
     );
     expect(await page.locator('g.proof').count()).toBeGreaterThan(0);
     expect(complaints).toEqual([]);
   });
 
-  test('stale reads are drawn over time, and told by node with what follows from them', async () => {
+  test('the page charts stale reads over time and lists the stalest ones', async () => {
     using run = await sampleRun({ isStale: true });
     await using opened = await shown(run);
     const { page, complaints } = opened;
-    expect(await page.locator('#time').innerText()).toContain('Stale reads: how late');
+    expect(await page.locator('#time').innerText()).toContain('Staleness of reads');
     const said = await page.locator('#stale').innerText();
     expect(said).toContain('1 of 1 read (--read-mode stale) was stale, 100.0 %');
     expect(said).toMatch(/line 6: read of k1 by process 1 on n1 .* returned 1, overwritten by 2/);
     expect(complaints).toEqual([]);
   });
 
-  test('the address of an operation leads to it, and arrow keys go from there to the next', async () => {
+  test('a #line link selects its operation, and arrow keys move to the next', async () => {
     using run = await sampleRun({ isStale: true });
     const url = pathToFileURL(await write(run)).href;
     await using opened = await show(browser, `${url}#line-4`);
@@ -121,11 +121,11 @@ describe.runIf(await present('chromium'))('report.html in a browser', () => {
     expect(page.url()).toBe(`${url}#line-6`);
   });
 
-  test('every control is reached by the Tab key and says what it does', async () => {
+  test('every control is reachable with the Tab key and has an accessible name', async () => {
     using run = await sampleRun({ isStale: true });
     await using opened = await shown(run);
     const { page } = opened;
-    // Controls in a closed part are reached once it is open.
+    // Controls in a closed details element are reachable only after it is opened.
     await page.evaluate(
       `for (const each of document.querySelectorAll('details')) each.open = true`,
     );
@@ -148,7 +148,7 @@ describe.runIf(await present('chromium'))('report.html in a browser', () => {
     );
   });
 
-  test('keys and values that are markup, script and a megabyte long stay texts, and short', async () => {
+  test('keys and values with markup, scripts and a megabyte of text are escaped and truncated', async () => {
     const long = 'x'.repeat(2 ** 20);
     using run = await sampleRun({
       isStale: true,
@@ -164,17 +164,17 @@ describe.runIf(await present('chromium'))('report.html in a browser', () => {
     expect(statSync(run.paths.report).size).toBeLessThan(2 ** 20);
   });
 
-  test('a million operations are drawn as how many there are, in a file below 10 MB', async () => {
+  test('a million operations are drawn as a density in a file under 10 MB', async () => {
     using run = await largeRun(1_000_000);
     await using opened = await shown(run);
     const { page, complaints } = opened;
     expect(await page.locator('header').innerText()).toContain('989690 ok');
-    expect(await page.locator('#time').innerText()).toContain('the darker, the more operations');
+    expect(await page.locator('#time').innerText()).toContain('darker means more operations');
     expect(complaints).toEqual([]);
     expect(statSync(run.paths.report).size).toBeLessThan(10e6);
   });
 
-  test('two runs side by side have one time axis, and the same shapes for the same functions', async () => {
+  test('two runs side by side share one time axis', async () => {
     using first = await sampleRun();
     using second = await sampleRun({ isStale: true });
     const records = await Promise.all(
@@ -189,21 +189,21 @@ describe.runIf(await present('chromium'))('report.html in a browser', () => {
       expect.stringContaining('NOT LINEARIZABLE'),
     ]);
     expect(await page.locator('#figures').innerText()).toMatch(/stale reads\s+0 %\s+100\.0 %/);
-    expect(await page.locator('#settings').innerText()).toContain('Nothing.');
+    expect(await page.locator('#settings').innerText()).toContain('None.');
     expect(await page.locator('h3').allInnerTexts()).toEqual(
       expect.arrayContaining(['Latency, run 0', 'Latency, run 1', 'Throughput, run 1']),
     );
     const shown = (): Promise<unknown> =>
       page.evaluate(`[...document.querySelectorAll('.faults a')].map((each) => each.style.left)`);
     const before = await shown();
-    await page.getByRole('button', { name: 'Zoom into the time' }).click();
-    // Both faults move: one control rules both runs.
+    await page.getByRole('button', { name: 'Zoom into the charts' }).click();
+    // One control zooms both runs, so both fault labels move.
     await expect.poll(async () => (await shown()) as string[], PATIENT).not.toEqual(before);
     expect(new Set((await shown()) as string[]).size).toBe(1);
     expect(complaints).toEqual([]);
   });
 
-  test('a run of 12 hours is shown whole, with the time in hours', async () => {
+  test('the charts cover the whole of a 12-hour run', async () => {
     using run = await largeRun(100_000, 12 * 3600e9);
     await using opened = await shown(run);
     const { page, complaints } = opened;
@@ -212,13 +212,13 @@ describe.runIf(await present('chromium'))('report.html in a browser', () => {
     );
     expect(charts?.endNs).toBeGreaterThanOrEqual(12 * 3600e9);
     expect(charts?.quantiles?.timeNs.at(-1)).toBeGreaterThan(11.9 * 3600e9);
-    expect(await page.locator('#time').innerText()).toContain('the darker, the more operations');
+    expect(await page.locator('#time').innerText()).toContain('darker means more operations');
     expect(complaints).toEqual([]);
     expect(statSync(run.paths.report).size).toBeLessThan(2e6);
   });
 });
 
-test('the page lets nothing run but its own program, and asks nobody for anything', async () => {
+test('the report page allows only its own script and loads no external resources', async () => {
   using run = await sampleRun({ isStale: true, key: MARKUP });
   const text = readFileSync(await write(run), 'utf8');
   expect(text).toMatch(/Content-Security-Policy" content="default-src 'none'; script-src 'sha256-/);
@@ -226,7 +226,7 @@ test('the page lets nothing run but its own program, and asks nobody for anythin
   expect(text).not.toMatch(/(src|href)=["']?https?:/);
 });
 
-test('a run of the first release gives a whole page', async () => {
+test('a run directory of the first release produces a complete page', async () => {
   using place = await sampleRun();
   const record = await readRunRecord(FIRST_RELEASE);
   await reportPage.write(place.paths.report, record, { opsCsvHistoryBytesMax: 0 });
@@ -235,7 +235,7 @@ test('a run of the first release gives a whole page', async () => {
   expect(data.answers).toHaveLength(5);
   expect(data.violations).toHaveLength(6);
   expect(data.violations[0]?.operations.filter(({ isProof }) => isProof)).toHaveLength(2);
-  // Its stored verdict calls this write's outcome unknown, and its history does not.
+  // The stored verdict gives this write an unknown outcome, but the history records ok.
   expect(data.violations[0]?.operations.filter(({ isWeak }) => isWeak)).toMatchObject([
     { text: 'write 6', outcome: 'ok' },
   ]);

@@ -5,10 +5,10 @@ import { told } from './texts.ts';
 
 const SETTINGS_MAX = 300;
 
-/** What each option is when nobody asks for anything, by its name in `manifest.json`. */
+/** The default value of each option, by its name in `manifest.json`. */
 export type UsualSettings = Readonly<Record<string, Json>>;
 
-/** Every option with its final value; those that differ from the usual first. */
+/** Lists every option with its value. Options that differ from their defaults come first. */
 export function settingsOf(
   { config }: Pick<Manifest, 'config'>,
   usual: UsualSettings,
@@ -24,7 +24,7 @@ export function settingsOf(
     .slice(0, SETTINGS_MAX);
 }
 
-/** Options of the workload stand in an object of their own. */
+/** Flattens the nested workload options to `workload.NAME`. */
 function flat(config: UsualSettings): UsualSettings {
   const { workload, ...rest } = config;
   if (typeof workload !== 'object' || workload === null || Array.isArray(workload)) return config;

@@ -16,17 +16,17 @@ import { pageDocument } from './document.ts';
 import { pageDataOf } from './page-data.ts';
 import { told } from './texts.ts';
 
-/** A run, with what it is called and where its own report is. */
+/** A run with its name and the URL of its report. */
 export interface NamedRun {
   readonly name: string;
   readonly href: string;
   readonly record: RunRecord;
 }
 
-/** A page that shows runs on one time axis. */
+/** Renders a page that shows several runs on one time axis. */
 export async function sideBySidePage(runs: readonly NamedRun[]): Promise<string> {
   const pages: PageData[] = [];
-  // One after the other: each holds what it reads.
+  // The runs are read in sequence to limit memory use.
   for (const { record } of runs) pages.push((await pageDataOf(record, {})).data);
   const figures = await Promise.all(runs.map(({ record }) => figuresOf(record)));
   const names = runs.map(({ name }) => told(name, 80));
@@ -39,13 +39,13 @@ export async function sideBySidePage(runs: readonly NamedRun[]): Promise<string>
       const drawn = charts && withFunctions(functions, fromFirstOperation(charts));
       return { name, href, headline, tone, facts, charts: drawn };
     }),
-    figures: sideTable('In numbers', names, figures),
+    figures: sideTable('Statistics', names, figures),
     settings: differing(names, pages),
   };
   return pageDocument(data, await pageBundle());
 }
 
-/** A row for each name that any of them has. */
+/** Builds a table with one row for each name that occurs in any column. */
 function sideTable(
   title: string,
   names: readonly string[],
@@ -63,7 +63,7 @@ function differing(names: readonly string[], pages: readonly PageData[]): Table 
   const columns = pages.map(
     ({ settings }) => new Map(settings.map(({ name, value }) => [name, value])),
   );
-  const table = sideTable('What differs in their settings', names, columns);
+  const table = sideTable('Settings that differ', names, columns);
   return { ...table, rows: table.rows.filter(([, ...values]) => new Set(values).size > 1) };
 }
 
@@ -84,14 +84,14 @@ async function figuresOf(record: RunRecord): Promise<ReadonlyMap<string, string>
     figures.set('latency p50', formatDuration(p50Ns));
     figures.set('latency p99', formatDuration(p99Ns));
     figures.set('latency max', formatDuration(maxNs));
-    figures.set('nothing succeeded for', formatDuration(unavailability.durationNs));
+    figures.set('longest unavailability', formatDuration(unavailability.durationNs));
   }
   const [all] = (await measuredRun(record)).staleness?.rows ?? [];
   if (all !== undefined && all.reads > 0) figures.set('stale reads', share(all));
   return figures;
 }
 
-/** The same with times that count from the first operation, to within a stretch of the throughput. */
+/** Shifts all times to start at the first operation, rounded to a throughput interval. */
 function fromFirstOperation(charts: Charts): Charts {
   const { throughput, density, points, quantiles, staleReads } = charts;
   const byNs = throughput.first * throughput.widthNs;
@@ -111,7 +111,7 @@ function fromFirstOperation(charts: Charts): Charts {
       healNs: fault.healNs - byNs,
     })),
     points: points && { ...points, timeUs: earlierUs(points.timeUs) },
-    // Its stretches are whole parts of those of the throughput.
+    // Each throughput interval is a whole number of density intervals.
     density: density && {
       ...density,
       time: density.time.map((time) => time - byNs / density.widthNs),
@@ -128,7 +128,9 @@ function fromFirstOperation(charts: Charts): Charts {
   };
 }
 
-/** The same with all of these functions in this order: what has one shape in one run has it in all. */
+/**
+ * Renumbers the functions in a shared order, so that each function has the same marker in all runs.
+ */
 function withFunctions(functions: readonly string[], charts: Charts): Charts {
   const renumbered = (kinds: readonly number[]): readonly number[] =>
     kinds.map((kind) => {

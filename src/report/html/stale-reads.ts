@@ -3,14 +3,14 @@ import type { StalenessReport } from '../../analysis/staleness/report.ts';
 import { describeStaleReads, hasAnomalies } from '../text/stale-reads.ts';
 import { told } from './texts.ts';
 
-/** Points that are drawn: more would hide each other. */
+/** The maximum number of drawn points. More would only hide each other. */
 const POINTS_MAX = 5_000;
 
-/** How stale reads were, in words. */
+/** Builds the text and the table of the stale reads section. */
 export function staleReadsOf(report: StalenessReport): StaleReads {
   const { headline, header, rows, sentences, worst } = describeStaleReads(report);
   const isAny = hasAnomalies(report);
-  const table = { title: 'How stale reads were, by node', header, rows };
+  const table = { title: 'Stale reads by node', header, rows };
   return {
     headline: told(headline, 1_000),
     table: isAny && rows.length > 0 ? table : null,
@@ -19,7 +19,9 @@ export function staleReadsOf(report: StalenessReport): StaleReads {
   };
 }
 
-/** When which node answered with an old value; null where nobody knows the times, or none did. */
+/**
+ * Builds the points of the staleness chart; null if no read was stale or the history has no times.
+ */
 export function stalePointsOf({ stale }: StalenessReport): StalePoints | null {
   const timed = stale.flatMap(({ atNs, lateNs, node, line }) =>
     atNs === null || lateNs === null ? [] : [{ atNs, lateNs, node: node ?? '?', line }],

@@ -1,15 +1,15 @@
 import type { Json } from '../../../checker/index.ts';
 import { printable, shortened } from '../markdown.ts';
 
-/** Longest text of a history in the page: a value may be megabytes long. */
+/** The maximum length of history text on the page. A value can be megabytes long. */
 const TEXT_MAX = 300;
 
-/** Text from a history or a command line, on one line and bounded. */
+/** Truncates untrusted text and reduces it to one printable line. */
 export function told(text: string, lengthMax: number = TEXT_MAX): string {
   return printable(shortened(text, lengthMax));
 }
 
-/** An operation in a few words, as it stands in the history: `write 5`, `read → 2`. */
+/** Formats an operation briefly, such as `write 5` or `read → 2`. */
 export function briefly(operation: {
   readonly f: string;
   readonly input: Json;
@@ -20,11 +20,11 @@ export function briefly(operation: {
   const asked = input === null ? '' : ` ${short(input)}`;
   const isAnswer = output !== undefined && (input === null || short(output) !== short(input));
   const answered = isAnswer ? ` → ${short(output)}` : '';
-  return `${told(f, 40)}${asked}${answered}${isApplied ? '' : ' (changed nothing)'}`;
+  return `${told(f, 40)}${asked}${answered}${isApplied ? '' : ' (not applied)'}`;
 }
 
 function short(value: Json): string {
-  // Only the beginning of a long text is written as JSON.
+  // A long string is cut before it is serialized.
   return typeof value === 'string'
     ? told(JSON.stringify(value.slice(0, 100)), 60)
     : told(JSON.stringify(value), 60);

@@ -9,30 +9,30 @@ import type {
 } from '../../results/verdict.ts';
 import { briefly, told } from './texts.ts';
 
-/** Operations that began after the last that matters: whoever looks wants to see how it went on. */
+/** The number of operations shown after the last one that the verdict names. */
 const AFTER_MAX = 12;
-/** Of a counterexample; a longer one is told by its end. */
+/** The maximum number of counterexample operations. A longer counterexample loses its start. */
 const PROOF_MAX = 200;
 const ORDER_MAX = 20;
 
-/** Of what Gong summed up: no client did it. */
-const OWN = { client: 'before', node: 'summed up by Gong' } as const;
+/** The labels of the synthetic operation that summarizes the earlier history. */
+const OWN = { client: 'before', node: 'synthetic' } as const;
 
-/** An operation of the history, with the positions of its events. */
+/** The invocation and completion events of one operation. */
 interface Passing {
   readonly invoke: HistoryEvent;
   completion: HistoryEvent | undefined;
 }
 
-/** What the history says around one failed key: told event by event, in bounded memory. */
+/** Collects the operations around one failed key from a stream of events, with bounded memory. */
 export class ViolationContext {
   readonly failure: ReportedFailure;
   /** The stale read that the page presents for this key. */
   readonly #stale: ReportedStaleRead | undefined;
   readonly #othersMax: number;
-  /** By the position of their invocation: those that the verdict names. */
+  /** The operations that the verdict names, by invocation position. */
   readonly #named = new Map<number, Passing | undefined>();
-  readonly #underWay = new Map<number | string, Passing>();
+  readonly #pending = new Map<number | string, Passing>();
   #others: Passing[] = [];
   readonly #lastNamed: number;
   #after = 0;
@@ -46,19 +46,19 @@ export class ViolationContext {
     this.#lastNamed = Math.max(...this.#named.keys());
   }
 
-  /** The next event of this key. */
+  /** Takes the next event of this key. */
   add(event: HistoryEvent): void {
     const { process, index, type } = event;
     if (type !== 'invoke') {
-      const passing = this.#underWay.get(process);
-      this.#underWay.delete(process);
+      const passing = this.#pending.get(process);
+      this.#pending.delete(process);
       if (passing === undefined) return;
       passing.completion = event;
       if (type === 'ok') this.#noteFound(passing.invoke, event);
       return;
     }
     const passing: Passing = { invoke: event, completion: undefined };
-    this.#underWay.set(process, passing);
+    this.#pending.set(process, passing);
     if (index > this.#lastNamed && ++this.#after > AFTER_MAX) return;
     if (this.#named.has(index)) {
       this.#named.set(index, passing);
@@ -70,17 +70,23 @@ export class ViolationContext {
     }
   }
 
-  /** Whether the write that the worst stale read missed was there for others: undefined when none was missed. */
+  /**
+   * Describes whether other operations saw the write that the stalest read missed; undefined
+   * without a stale read.
+   */
   get fateOfMissedWrite(): string | undefined {
     const worst = this.#stale;
     if (worst === undefined) return undefined;
     const value = told(JSON.stringify(worst.newerValue), 80);
     return this.#foundAgain === undefined
-      ? `No operation that began after its acknowledgement found ${value}.`
-      : `It was not gone: an operation that began after its acknowledgement found ${value}, line ${this.#foundAgain}.`;
+      ? `No operation that started after its acknowledgement found ${value}.`
+      : 'The write was not lost for good: an operation that started after its acknowledgement ' + `found ${value}, line ${this.#foundAgain}.`;
   }
 
-  /** A read finds what it returns, a compare-and-set that was applied what it expected. */
+  /**
+   * Records the first later operation that saw the missed write: a read that returned it, or a
+   * successful compare-and-set that expected it.
+   */
   #noteFound(invoke: HistoryEvent, { value, applied }: HistoryEvent): void {
     const worst = this.#stale;
     if (worst === undefined || this.#foundAgain !== undefined) return;
@@ -130,7 +136,10 @@ export class ViolationContext {
   }
 }
 
-/** All that the page shows by name: the proof, the last legal order, what fits nowhere, and the worst stale read. */
+/**
+ * Lists the operations that the page always shows: the stalest read, the longest linearization, the
+ * culprit and the proof.
+ */
 function namedIn(
   { counterexample, stuck, couldNotPlace }: ReportedFailure,
   worst: ReportedStaleRead | undefined,
@@ -143,7 +152,7 @@ function namedIn(
   ];
 }
 
-/** What Gong made up itself stands in no line: it gets one below zero. */
+/** Returns the history line of an operation, or a negative number for a synthetic operation. */
 function lineOf({ line, id }: ReportedOperation): number {
   return line > 0 ? line : -1 - Math.abs(id);
 }
@@ -190,27 +199,26 @@ function notesOf(failure: ReportedFailure): readonly string[] {
   const notes: string[] = [];
   const proof = (counterexample?.operations ?? []).filter(({ isWeak }) => !isWeak).length;
   if (counterexample !== null && counterexample.before !== null) {
-    notes.push(`All that happened before had left ${counterexample.before}.`);
+    notes.push(`The earlier history left ${counterexample.before}.`);
   }
   if (proof > 1) {
     const minimal = counterexample?.isMinimal === true;
     notes.push(
-      `No order of these ${proof} operations is legal, whatever happened to all others` +
-        `${minimal ? '; were the outcome of any one unknown, one would be' : ''}.`,
+      `${minimal ? 'Minimal counterexample' : 'Counterexample'}: ${proof} operations that ` + 'cannot be linearized, regardless of all others.',
     );
   }
   const rejected = stuck.rejection === null ? '' : `: ${stuck.rejection}`;
-  const after = stuck.placed === 0 ? '' : ` after a legal order of ${stuck.placed} before it`;
-  notes.push(`Fits nowhere${after}: ${couldNotPlace.description}${rejected}.`);
+  const after = stuck.placed === 0 ? '' : ` after a valid linearization of ${plural(stuck.placed, 'operation')}`;
+  notes.push(`Cannot be linearized${after}: ${couldNotPlace.description}${rejected}.`);
   if (stuck.note !== null) notes.push(stuck.note);
   const [worst] = staleReads;
   if (worst !== undefined && staleReadsTotal > 1) {
-    notes.push(`Stale reads of this key, by proof: ${staleReadsTotal}; the worst${late(worst)}.`);
+    notes.push(`Proven stale reads of this key: ${staleReadsTotal}; the stalest${late(worst)}.`);
   }
   return notes.map((note) => told(note, 1_000));
 }
 
 function late({ staleByNs, read }: ReportedStaleRead): string {
-  const by = staleByNs === null ? '' : ` by ${formatDuration(staleByNs)}`;
-  return `${by} in line ${read.line}`;
+  const by = staleByNs === null ? '' : ` is ${formatDuration(staleByNs)} stale and`;
+  return `${by} is in line ${read.line}`;
 }

@@ -5,8 +5,8 @@ import { cycleSvg } from './picture.ts';
 import { countsOf, LEGEND, sentencesOf, summaryOf, titleOf, transactionsOf } from './wording.ts';
 
 /**
- * The result as one `<div class="isolation">` for the page. All text of the history is escaped.
- * It has no script and no inline style, which the page's policy forbids.
+ * Renders the result as one `<div class="isolation">` with all history text escaped. It uses no
+ * script or inline style, because the page's policy forbids them.
  */
 export function isolationHtml(result: IsolationResult): string {
   const hasCycle = result.anomalies.some(({ edges }) => edges.length > 0);

@@ -13,7 +13,9 @@ import {
 
 const PICTURE_WIDTH = 100;
 
-/** The result as a whole `explain.md`. Its pictures are text, so it needs no other file. */
+/**
+ * Formats the result as a complete `explain.md`. The diagrams are text, so no other file is needed.
+ */
 export function isolationMarkdown(result: IsolationResult): string {
   const blocks = [
     [`# ${isolationHeadline(result)}: ${result.isolation}`],

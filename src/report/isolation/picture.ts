@@ -6,13 +6,13 @@ import { EDGE_NAMES } from './wording.ts';
 const STOPS_MAX = 6;
 const KEY_LENGTH_MAX = 12;
 
-/** A transaction, and the label of the arrow that leaves it. */
+/** One transaction of a cycle and the label of its outgoing edge. */
 interface Stop {
   readonly name: string;
   readonly label: string;
 }
 
-/** A long cycle is drawn without its middle, a long key without its beginning. */
+/** Converts edges to diagram nodes. A long cycle loses its middle, and a long key its start. */
 function stopsOf(edges: readonly ReportedEdge[]): readonly Stop[] {
   const stops = edges.map(({ from, type, key }) => {
     const whole = key ?? '';
@@ -24,7 +24,7 @@ function stopsOf(edges: readonly ReportedEdge[]): readonly Stop[] {
   return [...stops.slice(0, STOPS_MAX - 3), gap, ...stops.slice(-2)];
 }
 
-/** A cycle in ASCII: from left to right where that fits into `width`, otherwise downwards. */
+/** Draws a cycle in ASCII: horizontally if it fits `width`, otherwise vertically. */
 export function cycleText(edges: readonly ReportedEdge[], width: number): readonly string[] {
   const stops = stopsOf(edges);
   const last = stops.at(-1);
@@ -43,10 +43,10 @@ export function cycleText(edges: readonly ReportedEdge[], width: number): readon
   return [...rows, '+---+'];
 }
 
-/** Pixels: the radius of a transaction, the distance between two, and the two rows of arrows. */
+/** The node radius, the node spacing and the y coordinates of the two arrow rows, in pixels. */
 const [RADIUS, PITCH, TOP, BOTTOM] = [20, 180, 26, 84];
 
-/** A cycle as SVG. It has the colour of the text around it, and needs no style sheet. */
+/** Draws a cycle as SVG. It inherits the text colour and needs no style sheet. */
 export function cycleSvg(edges: readonly ReportedEdge[]): XmlElement {
   const stops = stopsOf(edges);
   const width = 2 * TOP + (stops.length - 1) * PITCH;

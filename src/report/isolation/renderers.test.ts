@@ -25,12 +25,12 @@ function writeSkew(level: IsolationLevel, key: string = 'x'): IsolationResult {
 }
 
 test.each([isolationText, isolationMarkdown, isolationHtml])(
-  '%o names, draws and tells an allowed anomaly',
+  '%o names, draws and explains an allowed anomaly',
   (render) => {
     const shown = render(writeSkew('read-committed'));
     expect(shown).toContain('anomalies that read-committed allows: G2-item (write skew)');
     expect(shown).toMatch(/[->]rw x[-<]/);
-    expect(shown).toMatch(/T\d read x before T\d appended 1 to it/);
+    expect(shown).toMatch(/T\d read x .*T\d appended 1/);
   },
 );
 
@@ -48,7 +48,7 @@ test('each undecided level is listed with its reason, also in a stored result th
   const text = isolationText({ ...kept, levels, unknownReasons });
   expect(text).toMatch(/undecided: snapshot-isolation\. .*memory/);
   expect(text).toMatch(/undecided: strong-snapshot-isolation\. .*real-time order/);
-  expect(isolationText({ ...kept, levels })).toMatch(/undecided: .*, .* was too long/);
+  expect(isolationText({ ...kept, levels })).toMatch(/undecided: .*, .* step limit/);
 });
 
 test('the text counts the edges that the result of a very long cycle omits', () => {
@@ -58,7 +58,7 @@ test('the text counts the edges that the result of a very long cycle omits', () 
   expect(isolationText({ ...result, anomalies })).toContain('… 988 more (--json has 188 of them)');
 });
 
-test('a key from the history stays text', () => {
+test('isolation reports escape markup and control characters in keys', () => {
   const result = writeSkew('serializable', '<b>\n\u001B[2J');
   expect(isolationHtml(result)).not.toContain('<b>');
   expect(isolationMarkdown(result)).toContain(String.raw`read \<b>`);

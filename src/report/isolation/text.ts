@@ -11,11 +11,11 @@ import {
   transactionsOf,
 } from './wording.ts';
 
-/** All anomalies are named; so many are shown with an example. */
+/** All anomalies are named, but only this many are shown with an example. */
 const EXAMPLES_MAX = 3;
 const PICTURE_WIDTH = 76;
 
-/** The result for a terminal: plain text that ends with a newline. */
+/** Formats the result as plain text that ends with a newline. */
 export function isolationText(
   result: IsolationResult,
   {

@@ -2,10 +2,9 @@ import type { IsolationResult, ReportedAnomaly, ReportedEdge } from '../../../ch
 import { ISOLATION_LEVELS } from '../../../checker/startup.ts';
 import type { UnknownReason } from '../../../checker/transactions/index.ts';
 
-/** Longer lists of sentences or transactions are cut in the middle. */
+/** Longer lists of explanations or transactions lose their middle. */
 const LINES_MAX = 12;
 
-/** The verdict in capitals. */
 export function isolationHeadline({ valid, completed }: IsolationResult): string {
   if (valid === 'unknown') return 'UNKNOWN';
   if (!valid) return 'ISOLATION BROKEN';
@@ -13,11 +12,11 @@ export function isolationHeadline({ valid, completed }: IsolationResult): string
 }
 
 export function countsOf({ completed, crashed, failed }: IsolationResult): string {
-  const noun = completed === 1 ? 'transaction' : 'transactions';
-  return `${completed} ${noun} committed, ${crashed} with unknown outcome, ${failed} aborted`;
+  
+  return `${plural(completed, 'transaction')} committed, ${crashed} with unknown outcome, ${failed} aborted`;
 }
 
-/** The strongest levels, the undecided ones, and the names of all anomalies: a line each. */
+/** Returns one line each for the strongest levels, the undecided levels and the anomaly names. */
 export function summaryOf(result: IsolationResult): readonly string[] {
   const { anomalies, caveat, isolation } = result;
   const lines = caveat === undefined ? levelsOf(result) : [caveat];
@@ -28,12 +27,12 @@ export function summaryOf(result: IsolationResult): readonly string[] {
   return lines;
 }
 
-const RAISE_BUDGET = 'Name one with --isolation, and give it a larger --budget';
+const RAISE_BUDGET = 'Select one level with --isolation and raise --budget';
 const UNKNOWN_REASONS: Readonly<Record<UnknownReason, string>> = {
-  steps: `The search for an order of writes was too long. ${RAISE_BUDGET}`,
-  stopped: `The budget ended, or the check was interrupted. ${RAISE_BUDGET}`,
+  steps: `The search for a write order reached its step limit. ${RAISE_BUDGET}`,
+  stopped: `The budget ran out, or the check was interrupted. ${RAISE_BUDGET}`,
   'no-real-time': 'The history has no invocations, so its real-time order is unknown',
-  memory: `The search for an order of writes needed too much memory. ${RAISE_BUDGET}`,
+  memory: `The search for a write order ran out of memory. ${RAISE_BUDGET}`,
 };
 
 function levelsOf({ completed, levels, strongest, unknownReasons }: IsolationResult): string[] {
@@ -45,7 +44,7 @@ function levelsOf({ completed, levels, strongest, unknownReasons }: IsolationRes
     ([reason, some]) => `undecided: ${some.join(', ')}. ${UNKNOWN_REASONS[reason]}`,
   );
   if (open.includes('read-uncommitted')) return undecided;
-  const kept = `strongest isolation that this history keeps: ${strongest.join(' and ') || 'none'}`;
+  const kept = `strongest isolation level satisfied: ${strongest.join(' and ') || 'none'}`;
   return [kept, ...undecided];
 }
 
@@ -57,20 +56,20 @@ export function titleOf(anomaly: ReportedAnomaly, { isolation }: IsolationResult
   const { breaks, count, isAllowed } = anomaly;
   const times = count === null || count === 1 ? '' : `, found ${count} times`;
   const allowed = isAllowed ? `; ${isolation} allows it` : '';
-  return `${nameOf(anomaly)} breaks ${breaks.join(' and ')}${times}${allowed}`;
+  return `${nameOf(anomaly)} violates ${breaks.join(' and ')}${times}${allowed}`;
 }
 
-/** The transactions, each after its name. */
+/** Returns the transactions of an anomaly, labelled T1, T2 and so on. */
 export function transactionsOf({ transactions }: ReportedAnomaly): readonly string[] {
   return bounded(transactions.map((text, i) => `T${i + 1}  ${text}`));
 }
 
-/** The sentences of an anomaly, without the middle of a long cycle. */
+/** Returns the explanation of each edge, without the middle of a long cycle. */
 export function sentencesOf({ sentences, omittedEdges }: ReportedAnomaly): readonly string[] {
   return bounded(sentences, omittedEdges);
 }
 
-/** @param omitted - how many lines the result itself lacks */
+/** @param omitted - the number of lines that the result itself already omits */
 function bounded(lines: readonly string[], omitted: number = 0): readonly string[] {
   if (lines.length <= LINES_MAX) return lines;
   const half = LINES_MAX / 2;

@@ -5,7 +5,7 @@ import type { ListedRun } from '../index.ts';
 import { Html, html } from '../html/html.ts';
 import { type RunFilter, type RunPage, verdictOf } from './run-index.ts';
 
-/** How a verdict is told: never by colour alone. */
+/** Each verdict has a symbol and a label, so that it never depends on colour alone. */
 function verdictLabels(property = 'linearizable'): Record<ReturnType<typeof verdictOf>, string> {
   return {
     valid: `✓ ${property}`,
@@ -31,7 +31,7 @@ function page(title: string, body: Html): string {
   return text;
 }
 
-/** @param hasNights - whether `gong nightly` has left pages of its own */
+/** @param hasNights - true if the results directory contains nightly reports */
 export function runsPage(
   found: RunPage,
   filter: RunFilter,
@@ -61,14 +61,14 @@ export function runsPage(
           </select></label
         >
         <label
-          >words: workload, target, fault, suite, setting, seed
+          >search: workload, target, fault, suite, setting, seed
           <input type="search" name="text" value="${filter.text}" size="40"
         /></label>
-        <button>show</button>
+        <button>filter</button>
       </form>
       <p>
-        ${total} runs in all; shown: ${shown}.
-        ${hasNights ? html`<a href="/runs/nights/">Nights</a> have pages of their own.` : ''}
+        ${total} runs in total; showing ${shown}.
+        ${hasNights ? html`See also the <a href="/runs/nights/">nightly reports</a>.` : ''}
       </p>
       ${trend(runs)}
       <form class="runs" action="/side-by-side">
@@ -87,7 +87,7 @@ export function runsPage(
             )}
           </tbody>
         </table>
-        <button>show two ticked runs side by side</button>
+        <button>compare two selected runs</button>
       </form>
       <p>
         ${filter.from === 0 ? '' : link(filter, filter.from - size, 'newer')}
@@ -141,7 +141,7 @@ const COLUMNS: readonly Column[] = [
     title: 'verdict',
     cell: (run) => html`<td class="${verdictOf(run)}">${verdictText(run)}</td>`,
   },
-  { title: 'ended', cell: ({ exit, meaning }) => plain(`${exit ?? ''} ${meaning}`.trim()) },
+  { title: 'exit', cell: ({ exit, meaning }) => plain(`${exit ?? ''} ${meaning}`.trim()) },
   { title: 'workload', cell: ({ workload }) => plain(workload) },
   {
     title: 'target',
@@ -156,11 +156,11 @@ const COLUMNS: readonly Column[] = [
     cell: ({ okPerSecond }) => number(okPerSecond === null ? null : okPerSecond.toFixed(0)),
   },
   { title: 'p99', isNumber: true, cell: ({ p99Ns }) => duration(p99Ns) },
-  { title: 'ran', isNumber: true, cell: ({ durationNs }) => duration(durationNs) },
+  { title: 'duration', isNumber: true, cell: ({ durationNs }) => duration(durationNs) },
   { title: 'seed', isNumber: true, cell: ({ seed }) => number(seed) },
 ];
 
-/** `nightly/20261221T141223Z-1` */
+/** Returns a name such as `nightly/20261221T141223Z-1`. */
 function nameOf({ directory }: ListedRun): string {
   return `${path.basename(path.dirname(directory))}/${path.basename(directory)}`;
 }
@@ -171,7 +171,7 @@ function addressOf(run: ListedRun): string {
 
 const BAR = { width: 10, height: 60 } as const;
 
-/** Operations per second of the runs that are shown, the oldest on the left. */
+/** Draws the throughput of the listed runs as a bar chart, oldest first. */
 function trend(runs: readonly ListedRun[]): Html {
   const known = runs.filter(({ okPerSecond }) => okPerSecond !== null).toReversed();
   if (known.length < 2) return html``;
@@ -206,7 +206,7 @@ function trend(runs: readonly ListedRun[]): Html {
   </figure>`;
 }
 
-/** A directory of a run. @param address - of the directory, with its last slash */
+/** Renders the file list of a directory. `address` is its URL path, with a trailing slash. */
 export function filesPage(
   address: string,
   files: readonly { readonly name: string; readonly bytes: number | undefined }[],

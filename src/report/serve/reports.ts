@@ -1,21 +1,22 @@
 import { lastHeardOf, type NamedRun, pageOf, readRunRecord, sideBySidePage } from '../index.ts';
 import { findFile } from './run-files.ts';
 
-/** How often a page is made anew that follows a run: seldom enough to take a fifth of one core. */
+/** A live page reloads at most this often, and rarely enough to use at most a fifth of one core. */
 const FOLLOWING_S_MIN = 2;
 const FOLLOWING_SHARE = 5;
 
 export interface MadeReport {
   readonly text: string;
-  /** After so many seconds it is worth making it again; undefined when it stays as it is. */
+  /** The reload interval in seconds; undefined if the page should not reload. */
   readonly againS?: number;
 }
 
 /**
- * The report of a run that has none: it goes on, ended early, or is older.
+ * Renders the report of a run that has no `report.html`, because it is in progress, ended early or
+ * is older.
  *
- * @param isFollowed - of a run that goes on: whether somebody wants to see how
- * @throws UserError (`usage`) when the directory holds no run
+ * @param isFollowed - whether the page of a run in progress reloads automatically
+ * @throws UserError (`usage`) if the directory contains no run
  */
 export async function makeReport(directory: string, isFollowed: boolean): Promise<MadeReport> {
   const beganMs = performance.now();
@@ -28,26 +29,26 @@ export async function makeReport(directory: string, isFollowed: boolean): Promis
   return { text, againS: Math.max(FOLLOWING_S_MIN, seconds) };
 }
 
-/** What the page says of a run that goes on. */
+/** Returns the page overrides for a run in progress. */
 function underWay(heardOf: string, isFollowed: boolean): Parameters<typeof pageOf>[2] {
   return {
-    title: 'under way: Gong',
-    headline: 'UNDER WAY',
-    // What a whole run has is missing by nature.
+    title: 'in progress: Gong',
+    headline: 'IN PROGRESS',
+    // Missing files are normal while the run is in progress.
     findings: [],
-    sentence: `The run goes on, and is judged at its end. It last wrote something ${heardOf} ago.`,
+    sentence: `The run is in progress and will be checked when it ends. Its last output was ${heardOf} ago.`,
     following: isFollowed
-      ? { text: 'This page follows it. Keep it as it is now.', href: '?still' }
-      : { text: 'Follow the run.', href: '?' },
+      ? { text: 'This page reloads automatically. Stop reloading.', href: '?still' }
+      : { text: 'Reload automatically.', href: '?' },
   };
 }
 
 /**
- * Several runs on one page.
+ * Renders several runs on one page.
  *
- * @param names - as the list sends them: `nightly/20261221T141223Z-1`
- * @returns undefined when one of them is not there
- * @throws UserError (`usage`) when one of them is no run
+ * @param names - as in the run list, such as `nightly/20261221T141223Z-1`
+ * @returns undefined if a directory does not exist
+ * @throws UserError (`usage`) if a directory contains no run
  */
 export async function makeSideBySide(
   resultsDir: string,

@@ -1,7 +1,7 @@
 import { realpath, stat } from 'node:fs/promises';
 import path from 'node:path';
 
-/** What stands below the results directory, as a browser asked for it. */
+/** A requested file or directory inside the results directory. */
 export interface FoundFile {
   readonly file: string;
   readonly isDirectory: boolean;
@@ -9,13 +9,13 @@ export interface FoundFile {
 }
 
 /**
- * Finds a file or directory below the results directory.
+ * Resolves a request path inside the results directory.
  *
- * SAFETY: each segment is decoded once and must be a plain name, and no link may lead out of the directory.
- * So neither `..` in any spelling nor a link gets at anything else.
+ * SAFETY: each segment is decoded once and must be a plain name, and no symbolic link may lead out
+ * of the directory. Neither an encoded `..` nor a link can therefore reach other files.
  *
- * @param requested - the path as it stands in the request, still encoded, without its first slash
- * @returns undefined when there is no such file, or nobody may have it
+ * @param requested - the URL-encoded path, without its leading slash
+ * @returns undefined if the file does not exist or must not be served
  */
 export async function findFile(root: string, requested: string): Promise<FoundFile | undefined> {
   const names = requested.replace(/\/$/, '').split('/').map(decoded);
@@ -54,7 +54,7 @@ const TYPES: Readonly<Record<string, string>> = {
   '.tar': 'application/x-tar',
 };
 
-/** Everything else that a run leaves is text, and is shown as such. */
+/** Returns the content type of a file. All other files of a run are plain text. */
 export function typeOf(file: string): string {
   return TYPES[path.extname(file)] ?? 'text/plain; charset=utf-8';
 }

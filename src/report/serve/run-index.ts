@@ -2,30 +2,30 @@ import { stat } from 'node:fs/promises';
 import path from 'node:path';
 import { type ListedRun, readListed, runDirectories } from '../index.ts';
 
-/** What somebody wants to see of all runs. */
+/** The filter of the run list. */
 export interface RunFilter {
-  /** `valid`, `invalid`, `unknown` or `none`; anything else means all. */
+  /** `valid`, `invalid`, `unknown` or `none`; any other value matches all runs. */
   readonly verdict: string;
-  /** Must occur in what the run is called, what it tested, and how. */
+  /** Search terms that must all occur in the run's name or settings. */
   readonly text: string;
-  /** How many of the runs that fit come before those that are shown. */
+  /** The number of matching runs to skip. */
   readonly from: number;
 }
 
 export interface RunPage {
   readonly runs: readonly ListedRun[];
-  /** True when more runs fit. */
+  /** True if more runs match. */
   readonly hasMore: boolean;
-  /** How many there are, whether they fit or not. */
+  /** The number of all runs, whether they match or not. */
   readonly total: number;
 }
 
-/** Directories that are read at the same time. */
+/** The number of directories that are read concurrently. */
 const AT_ONCE = 16;
 
 /**
- * The runs of a results directory, newest first. It reads only as many as a page needs, and reads a run again
- * only after its directory has changed.
+ * A cache of the runs in a results directory. It reads only the runs that a page needs, and rereads
+ * a run only after its directory changes.
  */
 export class RunIndex {
   readonly #resultsDir: string;
@@ -53,7 +53,7 @@ export class RunIndex {
     };
   }
 
-  /** Reads all runs, so that the first search does not have to wait for that. */
+  /** Reads all runs in advance, so that the first search is fast. */
   async readAhead(signal: AbortSignal): Promise<void> {
     for (const directory of await runDirectories(this.#resultsDir)) {
       if (signal.aborted) return;
@@ -61,9 +61,9 @@ export class RunIndex {
     }
   }
 
-  /** Undefined when the run is gone meanwhile. */
+  /** Returns undefined if the run was deleted in the meantime. */
   async #read(directory: string): Promise<ListedRun | undefined> {
-    // Reports are written into the directory as new files, so its own time changes with them.
+    // Reports are written as new files, so they change the directory's modification time.
     const changedMs = await stat(directory).then(
       ({ mtimeMs }) => mtimeMs,
       () => undefined,
@@ -72,7 +72,7 @@ export class RunIndex {
     const known = this.#known.get(directory);
     if (known?.changedMs === changedMs) return known.run;
     const run = await readListed(directory);
-    // One that has no end yet may go on without a change of its directory.
+    // An unfinished run is not cached, because it can change without changing its directory.
     if (run.exit !== null) this.#known.set(directory, { changedMs, run });
     return run;
   }

@@ -10,7 +10,7 @@ const place = mkdtempSync(path.join(tmpdir(), 'gong-serve-'));
 const results = path.join(place, 'results');
 let server: RunServer;
 
-/** A run that says only what it was. */
+/** Writes a minimal run directory. */
 function writeRun(name: string, config: object, verdict?: boolean): void {
   const directory = path.join(results, 'nightly', name);
   mkdirSync(directory, { recursive: true });
@@ -49,7 +49,7 @@ interface Reply {
   readonly body: string;
 }
 
-/** As it is written: `fetch` would resolve `..`, and sets the header Host itself. */
+/** Sends the request unchanged. `fetch` would resolve `..` and set the Host header itself. */
 function ask(target: string, options: http.RequestOptions = {}): Promise<Reply> {
   const { promise, resolve, reject } = Promise.withResolvers<Reply>();
   const { hostname, port } = new URL(server.url);
@@ -67,8 +67,8 @@ function ask(target: string, options: http.RequestOptions = {}): Promise<Reply> 
 
 const RUN = '/runs/nightly/20261221T030000Z-2';
 
-describe('the list of runs', () => {
-  test('names every run, the newest first, and escapes what runs recorded', async () => {
+describe('the run list of gong serve', () => {
+  test('shows every run, newest first, and escapes recorded text', async () => {
     const { status, body } = await ask('/');
     expect(status).toBe(200);
     expect(body.indexOf('20261221T030000Z-2')).toBeLessThan(body.indexOf('20261220T030000Z-1'));
@@ -83,7 +83,7 @@ describe('the list of runs', () => {
     ['text=nowhere', []],
     ['from=1', ['-1']],
     ['from=x&verdict=%3Cb%3E', ['-2', '-1']],
-  ] as const)('with %s shows the runs that fit', async ([query, seeds]) => {
+  ] as const)('shows the runs that match the filter %s', async ([query, seeds]) => {
     const { body } = await ask(`/?${query}`);
     const shown = Array.from(
       body.matchAll(/Z(-\d)\/report\.html">\s*nightly/g),
@@ -93,7 +93,7 @@ describe('the list of runs', () => {
   });
 });
 
-test('files of a run are shown as what they are, and can be downloaded', async () => {
+test('gong serve lists the files of a run and offers them for download', async () => {
   const history = await ask(`${RUN}/history.jsonl?download`);
   expect(history).toMatchObject({ status: 200, body: '{"index":0}\n' });
   expect(history.headers['content-disposition']).toContain('20261221T030000Z-2-history.jsonl');
@@ -102,7 +102,7 @@ test('files of a run are shown as what they are, and can be downloaded', async (
   expect(await ask(`${RUN}/history.jsonl`, { method: 'HEAD' })).toMatchObject({ body: '' });
 });
 
-test('a run without a report gets one, which is not written', async () => {
+test('gong serve renders a missing report on demand without writing it', async () => {
   const older = '/runs/nightly/20261220T030000Z-1';
   const { status, headers, body } = await ask(`${older}/report.html`);
   expect(status).toBe(200);
@@ -111,29 +111,29 @@ test('a run without a report gets one, which is not written', async () => {
   expect((await ask(`${older}/`)).body).not.toContain('report.html');
 });
 
-test('a page on a run that goes on is asked for again and again, until somebody wants it to stay', async () => {
+test('the page of a run in progress reloads automatically unless ?still is given', async () => {
   const running = 'running/20261221T040000Z-3';
   const directory = path.join(results, running);
   mkdirSync(directory, { recursive: true });
   writeFileSync(path.join(directory, 'manifest.json'), JSON.stringify(MANIFEST));
   const address = `/runs/${running}/report.html`;
   const followed = await ask(address);
-  expect(followed.body).toContain('"UNDER WAY"');
+  expect(followed.body).toContain('"IN PROGRESS"');
   expect(Number(followed.headers['refresh'])).toBeGreaterThanOrEqual(2);
   expect((await ask(`${address}?still`)).headers['refresh']).toBeUndefined();
-  // Long ago: it was ended, and could not say so.
+  // An old modification time means that the run was killed.
   const then = new Date('2026-01-01');
   utimesSync(path.join(directory, 'manifest.json'), then, then);
   const ended = await ask(address);
   expect(ended.headers['refresh']).toBeUndefined();
-  expect(ended.body).not.toContain('"UNDER WAY"');
+  expect(ended.body).not.toContain('"IN PROGRESS"');
   rmSync(path.join(results, 'running'), { recursive: true });
 });
 
-describe('two runs side by side', () => {
+describe('the side-by-side page', () => {
   const first = 'run=nightly/20261220T030000Z-1';
 
-  test('are one page, which may run its own program alone', async () => {
+  test('shows two runs and allows only its own script', async () => {
     const { status, headers, body } = await ask(
       `/side-by-side?${first}&run=nightly/20261221T030000Z-2`,
     );
@@ -150,7 +150,7 @@ describe('two runs side by side', () => {
     [`${first}&run=../../etc`, 404],
     [`${first}&run=%2e%2e/%2e%2e/etc`, 404],
     [`${first}&run=nightly`, 404],
-  ])('with %s are refused', async (query, status) => {
+  ])('rejects the query "%s"', async (query, status) => {
     expect((await ask(`/side-by-side?${query}`)).status).toBe(status);
   });
 });
@@ -177,29 +177,29 @@ test.each([
   '/runs/',
   '/runs/nowhere',
   '/etc/passwd',
-])('nothing outside of the results is given: %s', async (target) => {
+])('gong serve responds with 404 to the unsafe or unknown path %s', async (target) => {
   const { status, body } = await ask(target);
   expect(status).toBe(404);
   expect(body).not.toContain('secret\n');
 });
 
-test('a link within the results is followed', async () => {
+test('gong serve follows a symbolic link inside the results directory', async () => {
   expect((await ask('/runs/nightly/latest/history.jsonl')).status).toBe(200);
 });
 
 test.each(['example.com', 'example.com:80', '127.0.0.1', 'localhost.example.com'])(
-  'a request for the host "%s" gets nothing',
+  'gong serve rejects a request with the Host header "%s"',
   async (host) => {
     expect(await ask('/', { headers: { host } })).toMatchObject({ status: 403 });
   },
 );
 
-test.each(['POST', 'PUT', 'DELETE', 'OPTIONS'])('%s is refused', async (method) => {
+test.each(['POST', 'PUT', 'DELETE', 'OPTIONS'])('gong serve rejects the method %s', async (method) => {
   const { status, headers } = await ask('/', { method });
   expect({ status, allow: headers.allow }).toEqual({ status: 405, allow: 'GET, HEAD' });
 });
 
-test('a port that is taken is named, with what to do', async () => {
+test('a port that is in use gives an error that suggests --port', async () => {
   const port = Number(new URL(server.url).port);
   await expect(serveRuns(results, port)).rejects.toMatchObject({
     kind: 'infrastructure',

@@ -13,7 +13,7 @@ import { STYLE } from '../html/style.ts';
 
 const HOST = '127.0.0.1';
 const PAGE_SIZE = 100;
-/** A page says its policy, and an image its style, in its first so many bytes. */
+/** The policy of a page and the style of an image are searched for in this many leading bytes. */
 const HEAD_BYTES = 1 << 16;
 const OWN_POLICY =
   "default-src 'none'; style-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
@@ -23,22 +23,22 @@ export interface RunServer extends AsyncDisposable {
 }
 
 /**
- * Shows the runs of a results directory to browsers of this machine. It writes nothing.
+ * Serves the runs of a results directory, read-only, to browsers on this machine.
  *
- * SAFETY: it listens on loopback only, and answers only requests for that address: a page of another site whose
- * name leads here (DNS rebinding) gets nothing.
+ * SAFETY: the server listens only on loopback and checks the Host header, which defeats DNS
+ * rebinding.
  *
- * @param port - 0 for any that is free
- * @throws UserError (`infrastructure`, GONG-E298) when it cannot listen there
+ * @param port - 0 selects a free port
+ * @throws UserError (`infrastructure`, GONG-E298) if it cannot listen on the port
  */
 export async function serveRuns(resultsDir: string, port: number): Promise<RunServer> {
   const site = { resultsDir, runs: new RunIndex(resultsDir) };
   const server = http.createServer((request, response) => {
     answer(site, request, response).catch((error: unknown) => {
-      // A browser that goes away while a file is sent is no failure.
+      // A browser that disconnects during a download is not an error.
       if (response.headersSent) response.destroy();
       else
-        refuse(response, statusOf(error), error instanceof Error ? error.message : String(error));
+        refuse(response, statusOf(error), errorMessage(error));
     });
   });
   const listening = Promise.withResolvers<void>();
@@ -50,9 +50,9 @@ export async function serveRuns(resultsDir: string, port: number): Promise<RunSe
     throw new UserError({
       kind: 'infrastructure',
       code: 'GONG-E298',
-      what: `nothing can be served on port ${port}`,
-      why: cause instanceof Error ? cause.message : String(cause),
-      fix: 'pass another one with --port, or --port 0 for any that is free',
+      what: `cannot listen on port ${port}`,
+      why: errorMessage(cause),
+      fix: 'pass another port with --port, or --port 0 for any free port',
       cause,
     });
   }
@@ -73,7 +73,7 @@ export async function serveRuns(resultsDir: string, port: number): Promise<RunSe
   };
 }
 
-/** A directory that holds no run was asked for by mistake. */
+/** A usage error means that the requested directory contains no run. */
 function statusOf(error: unknown): number {
   return error instanceof UserError && error.kind === 'usage' ? 404 : 500;
 }
@@ -92,12 +92,12 @@ async function answer(
   response.setHeader('referrer-policy', 'no-referrer');
   response.setHeader('cross-origin-resource-policy', 'same-origin');
   response.setHeader('content-security-policy', OWN_POLICY);
-  if (!isOwnHost(request)) return refuse(response, 403, 'this address is not served here');
+  if (!isOwnHost(request)) return refuse(response, 403, 'invalid Host header');
   if (request.method !== 'GET' && request.method !== 'HEAD') {
     response.setHeader('allow', 'GET, HEAD');
-    return refuse(response, 405, 'runs can only be looked at');
+    return refuse(response, 405, 'method not allowed: the server is read-only');
   }
-  // Taken apart by hand: a URL would resolve `..` before anybody could refuse it.
+  // The path is split by hand, because `URL` would resolve `..` before it could be rejected.
   const [target = '/', query = ''] = (request.url ?? '/').split('?', 2);
   if (target === '/') return sendRuns(site, new URLSearchParams(query), response);
   if (target === '/style.css') return send(response, 'text/css; charset=utf-8', STYLE);
@@ -114,13 +114,13 @@ async function answer(
       return sendReport(text, response);
     }
   }
-  if (found === undefined) return refuse(response, 404, 'there is no such page');
+  if (found === undefined) return refuse(response, 404, 'page not found');
   if (!found.isDirectory) return sendFile(found, query === 'download', request, response);
   if (target.endsWith('/')) return sendDirectory(found, target, response);
   response.writeHead(308, { location: `${target}/` }).end();
 }
 
-/** Whether the request names this machine and this port. */
+/** Returns true if the Host header names this machine and port. */
 function isOwnHost({ headers, socket }: http.IncomingMessage): boolean {
   const names = [HOST, 'localhost'].map((name) => `${name}:${socket.localPort}`);
   return names.includes(headers.host ?? '');
@@ -146,7 +146,7 @@ async function sendRuns(
   );
 }
 
-/** A page that says itself what may run in it. */
+/** Sends a report with the content security policy that it declares. */
 function sendReport(text: string, response: http.ServerResponse): void {
   response.setHeader('content-security-policy', policyIn(text));
   send(response, 'text/html; charset=utf-8', text);
@@ -158,10 +158,10 @@ async function sendSideBySide(
   response: http.ServerResponse,
 ): Promise<void> {
   if (names.length !== 2) {
-    return refuse(response, 400, `tick two runs in the list, not ${names.length}`);
+    return refuse(response, 400, `select exactly two runs, not ${names.length}`);
   }
   const text = await makeSideBySide(resultsDir, names);
-  if (text === undefined) refuse(response, 404, 'one of these runs is not there');
+  if (text === undefined) refuse(response, 404, 'one of the selected runs does not exist');
   else sendReport(text, response);
 }
 
@@ -195,14 +195,14 @@ async function sendFile(
   }
   response.writeHead(200, { 'content-type': type, 'content-length': bytes });
   if (method === 'HEAD') return void response.end();
-  // A run that goes on may have grown since: no more than was announced.
+  // A run in progress may have grown since, so the response is limited to the announced length.
   if (bytes === 0) return void response.end();
   await pipeline(createReadStream(file, { end: bytes - 1 }), response);
 }
 
 /**
- * What a file may do in a browser. A report says itself which of its scripts are its own, by their hashes; an image
- * has its style. Everything else only shows.
+ * Returns the content security policy for a file. A report declares its own scripts by hash, an SVG
+ * image may use its inline styles, and all other files are sandboxed.
  */
 async function policyOf(file: string): Promise<string> {
   const extension = path.extname(file);
@@ -218,7 +218,7 @@ async function policyOf(file: string): Promise<string> {
   return `default-src 'none'; style-src ${hashes.join(' ') || "'none'"}; sandbox`;
 }
 
-/** The policy that a report names itself. */
+/** Returns the policy that a page declares, or a sandbox if it declares none or an unsafe one. */
 function policyIn(text: string): string {
   const own = /<meta http-equiv="Content-Security-Policy" content="([^"<>]*)"\s*\/?>/i.exec(
     text,

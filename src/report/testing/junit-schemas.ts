@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import { validateXML } from 'xmllint-wasm';
 
 const TESTDATA = join(import.meta.dirname, '../testdata');
-/** The strictest readers' own. */
+/** The schemas of the strictest JUnit consumers. */
 export const SCHEMAS: readonly string[] = ['jenkins-junit.xsd', 'junit-ant.xsd'];
 
-/** What the schemas say against it. */
+/** Returns the schema violations of a JUnit document. */
 export async function objections(xml: string): Promise<readonly string[]> {
   const found: string[] = [];
   for (const name of SCHEMAS) {

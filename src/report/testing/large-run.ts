@@ -6,7 +6,7 @@ import { type SampleRun, sampleRun } from './sample-run.ts';
 const LINES_AT_ONCE = 20_000;
 const CLIENTS = 50;
 
-/** A run with so many operations: the sample with another history, and what was measured of it. */
+/** Creates the sample run with a generated history of the given size, and matching statistics. */
 export async function largeRun(operations: number, durationNs = 600e9): Promise<SampleRun> {
   const run = await sampleRun();
   const statistics = new RunStatistics({ startNs: 0 });
@@ -15,7 +15,7 @@ export async function largeRun(operations: number, durationNs = 600e9): Promise<
   let lines: string[] = [];
   for (let i = 0; i < operations; i++) {
     const f = i % 3 === 0 ? 'write' : 'read';
-    // Around two milliseconds, seldom much more; the same every time.
+    // Latencies are deterministic, around two milliseconds, with a thin tail.
     const spread = ((i * 7919) % 1000) / 1000;
     const latencyNs = Math.round(2e6 * 10 ** ((spread - 0.5) * 1.5 + 30 * (spread - 0.5) ** 9));
     const outcome = i % 97 === 0 ? 'fail' : 'ok';

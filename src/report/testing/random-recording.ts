@@ -11,7 +11,10 @@ import type { Reading } from '../../analysis/histories/read.ts';
 import { defined } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 
-/** `run`: as `gong run` writes it. `intervals`: one row for each operation, in any order. */
+/**
+ * The history styles. `run` is the format of `gong run`; `intervals` has one row per operation, in
+ * any order.
+ */
 const STYLES = ['run', 'run', 'named', 'untimed', 'intervals'] as const;
 const NODES = ['n1', 'n2', 'n3'] as const;
 const FAULT_KINDS = ['partition', 'kill', 'pause'] as const;
@@ -43,7 +46,7 @@ export interface RecordedPair {
   readonly end: RecordedEvent | undefined;
 }
 
-/** A history file, and what it records. Nothing here comes from Gong's readers. */
+/** A history file and the facts that it records. None of them come from Gong's readers. */
 export interface Recording {
   readonly model: Model;
   readonly style: (typeof STYLES)[number];
@@ -57,10 +60,12 @@ export interface Recording {
 type Random = () => number;
 
 function pick<T>(random: Random, from: readonly T[]): T {
-  return defined(from[Math.floor(random() * from.length)], 'there is a choice');
+  return defined(from[Math.floor(random() * from.length)], 'a non-empty list');
 }
 
-/** A random history with wrong results, crashed and failed operations, and overlapping faults. */
+/**
+ * Generates a history with wrong results, crashed and failed operations, and overlapping faults.
+ */
 export function randomRecording(name: string, seed: number): Recording {
   const model = defined(MODELS.get(name), 'a model');
   const random = mulberry32(seed ^ 0x5eed);
@@ -95,7 +100,9 @@ function withNodes(events: readonly HistoryEvent[], random: Random): readonly Hi
   });
 }
 
-/** Faults of different kinds overlap, and some never heal. Only some histories number them. */
+/**
+ * Inserts faults. Different kinds overlap, some never heal, and only some histories number them.
+ */
 function withFaults(events: readonly HistoryEvent[], random: Random): readonly HistoryEvent[] {
   const isNumbered = random() < 0.7;
   const open = new Map<string, number>();
@@ -164,7 +171,7 @@ function pairUp(events: readonly RecordedEvent[]): Pick<Recording, 'operations' 
   };
 }
 
-/** The victims of the event that starts a fault; none for a heal. */
+/** Returns the victims of a fault's start event; none for a heal event. */
 export function victimsOf({ value }: HistoryEvent): readonly string[] {
   return (value as { readonly victims?: readonly string[] }).victims ?? [];
 }

@@ -10,14 +10,14 @@ import {
   type Recording,
 } from './random-recording.ts';
 
-/** Stands for the initial state when explanations are checked. */
+/** The process that represents the initial state when explanations are checked. */
 const INITIAL_PROCESS = 9_999;
 
 function seconds(ns: number): string {
   return `${(ns / SECOND).toFixed(3)} s`;
 }
 
-/** What a report may truthfully say about a recording. It shares no code with the reports. */
+/** The oracle for statements about a recording. It shares no code with the reports. */
 export class RecordedFacts {
   readonly recording: Recording;
   readonly isTimed: boolean;
@@ -28,7 +28,7 @@ export class RecordedFacts {
     this.isTimed = recording.style !== 'untimed';
   }
 
-  /** The operation that was invoked in a line. */
+  /** Returns the operation that was invoked in a line. */
   at(line: number | string | undefined): RecordedPair {
     const found = this.recording.operations.find(({ begin }) => begin.line === Number(line));
     return defined(found, `an operation is invoked in line ${line}`);
@@ -71,7 +71,7 @@ export class RecordedFacts {
     });
   }
 
-  /** The line with which the terminal and `explain.md` present an operation. */
+  /** Returns the line with which the terminal and `explain.md` present an operation. */
   summary(operation: RecordedPair): string {
     const { begin } = operation;
     const ok = this.ok(operation);
@@ -88,7 +88,7 @@ export class RecordedFacts {
     return this.isTimed ? seconds(time) : `line ${line}`;
   }
 
-  /** The faults that were in force between the invocation of an operation and its response. */
+  /** Returns the faults that were active between an operation's invocation and its response. */
   faultsDuring({ begin, end }: RecordedPair): readonly RecordedPair[] {
     return this.recording.faults.filter(
       (fault) =>
@@ -97,7 +97,7 @@ export class RecordedFacts {
     );
   }
 
-  /** `kill of n1, 0.004 s to the end` for each fault during an operation. */
+  /** Formats each fault during an operation as `kill of n1, 0.004 s to the end`. */
   faultTexts(operation: RecordedPair): readonly string[] {
     return this.faultsDuring(operation).map(({ begin, end }) => {
       const until = end === undefined ? 'the end' : this.moment(end);

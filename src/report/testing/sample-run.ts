@@ -14,7 +14,7 @@ import {
 } from '../../analysis/statistics/run-statistics.ts';
 import { writeJson } from '../../results/whole-file.ts';
 
-/** Text that every format minds somewhere. */
+/** A string with characters that need escaping in every report format. */
 export const NASTY = '=k|`_<b>&"\'\u0007\u202E\n::error::%,]]>';
 
 export interface SampleRun extends Disposable {
@@ -22,10 +22,10 @@ export interface SampleRun extends Disposable {
 }
 
 export interface SampleParts {
-  /** A read misses an acknowledged write while n1 is cut off; otherwise all is well. */
+  /** If true, a read misses an acknowledged write while n1 is partitioned. */
   readonly isStale?: boolean;
   readonly key?: string;
-  /** What clients write in place of the numbers 1, 2 and 3. */
+  /** Maps the written numbers 1, 2 and 3 to other values. */
   readonly written?: (number: number) => Json;
   readonly outcome?: Partial<RunOutcome> | undefined;
   readonly gateFailures?: readonly { readonly gate: string; readonly sentence: string }[];
@@ -91,7 +91,10 @@ const FAULT: FaultRecord = {
   },
 };
 
-/** Writes: 1 and 2 on one key, a read of it at n1, a write without an answer, one fault. */
+/**
+ * Builds a history with two writes and a read of one key, some unsuccessful operations, and one
+ * fault.
+ */
 function sampleHistory({
   isStale = false,
   key = 'k1',
@@ -150,7 +153,7 @@ function sampleHistory({
   });
 }
 
-/** What clients measured: three operations that succeeded, one that failed, one without an answer. */
+/** Builds statistics for three successful operations, one failed operation and one timeout. */
 function sampleStatistics(): RunStatisticsSnapshot {
   const statistics = new RunStatistics({ startNs: 1e9 });
   const record = (f: string, outcome: Outcome, intendedNs: number, completedNs: number): void =>
@@ -165,7 +168,7 @@ function sampleStatistics(): RunStatisticsSnapshot {
 
 export const STATISTICS: RunStatisticsSnapshot = sampleStatistics();
 
-/** A run directory as `gong run` leaves it, judged by the judge; removed on disposal. */
+/** Creates a checked run directory like that of `gong run`. Disposal deletes it. */
 export async function sampleRun(parts: SampleParts = {}): Promise<SampleRun> {
   const base = mkdtempSync(join(tmpdir(), 'gong-report-'));
   const root = join(base, 'results', 'run', '20261121T082207Z-7');

@@ -1,12 +1,12 @@
 import { onOneLine } from '../../lib/one-line.ts';
 import type { FoundAnomaly } from '../../results/anomalies.ts';
 
-/** `412 × stale-read`. */
+/** Formats a count such as `412 × stale-read`. */
 export function countAnomaly({ count, kind }: FoundAnomaly): string {
   return `${count} × ${kind}`;
 }
 
-/** The count and kind, followed by the excuse or, if there is none, by an example. */
+/** Formats the count and kind, followed by the excuse or else by an example. */
 export function describeAnomaly(anomaly: FoundAnomaly): string {
   const { excusedBy, excuse = '', explanation } = anomaly;
   const counted = countAnomaly(anomaly);
@@ -14,7 +14,7 @@ export function describeAnomaly(anomaly: FoundAnomaly): string {
   return `${counted}, ${excusedBy === 'promise' ? 'documented' : 'excused by --expect'}: ${excuse}`;
 }
 
-/** The lines for the terminal; empty if there is no violation. */
+/** Formats the violations by kind for the terminal; empty if there are none. */
 export function describeAnomalies(anomalies: readonly FoundAnomaly[] = []): string {
   if (anomalies.length === 0) return '';
   const lines = anomalies.map((anomaly) => `  ${onOneLine(describeAnomaly(anomaly))}\n`);

@@ -12,11 +12,11 @@ const TEXT = [
   '',
 ].join('\n');
 
-test('a pipe gets the text as it is', () => {
+test('output to a pipe is neither wrapped nor coloured', () => {
   expect(coloured(TEXT, fakeOutput())).toBe(TEXT);
 });
 
-test('a terminal gets lines of its width, no word is lost, and the verdict has its colour', () => {
+test('terminal output is wrapped without losing words, and the verdict is coloured', () => {
   const said = coloured(TEXT, fakeOutput({ columns: 80 }));
   expect(said).toContain('\u001B[31mNOT LINEARIZABLE');
   expect(said.split('\u001B[').length).toBeGreaterThan(3);
@@ -24,11 +24,11 @@ test('a terminal gets lines of its width, no word is lost, and the verdict has i
   const lines = plain.split('\n');
   expect(lines.filter((line) => line.length > 80)).toEqual([`  ${'x'.repeat(100)}`]);
   expect(plain.split(/\s+/)).toEqual(TEXT.split(/\s+/));
-  // What follows a broken line is indented below it.
+  // A continuation line is indented.
   const from = lines.findIndex((line) => line.startsWith('  model'));
   expect(lines[from + 1]).toMatch(/^ {4}\S/);
 });
 
-test('a terminal without colours gets none (as NO_COLOR makes it)', () => {
+test('a terminal without colour support gets no escape sequences', () => {
   expect(coloured(TEXT, fakeOutput({ columns: 80, colourDepth: 1 }))).not.toContain('\u001B');
 });

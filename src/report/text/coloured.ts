@@ -1,12 +1,12 @@
 import { styleText } from 'node:util';
 
-/** Standard output, or what stands for it. */
+/** Standard output, or a test double for it. */
 export type OutputStream = NodeJS.WritableStream & {
   readonly isTTY?: boolean;
   readonly columns?: number;
 };
 
-/** Words that a line begins with, and how they look. Nothing else is coloured. */
+/** The line patterns that are coloured, with their styles. */
 const LOOKS: readonly (readonly [RegExp, Parameters<typeof styleText>[0]])[] = [
   [/^LINEARIZABLE( BUT FOR .*)?$/, ['bold', 'green']],
   [/^NOT LINEARIZABLE$/, ['bold', 'red']],
@@ -21,8 +21,8 @@ const LOOKS: readonly (readonly [RegExp, Parameters<typeof styleText>[0]])[] = [
 ];
 
 /**
- * The text as it goes to a stream: on a terminal broken between words at its width, and coloured where
- * `NO_COLOR` does not forbid it; elsewhere as it is.
+ * Wraps text to the terminal width and colours it, unless `NO_COLOR` is set. Other streams get the
+ * text unchanged.
  */
 export function coloured(text: string, stream: OutputStream): string {
   const isTerminal = stream.isTTY === true;
@@ -40,7 +40,7 @@ export function coloured(text: string, stream: OutputStream): string {
     .join('\n');
 }
 
-/** Characters of Gong's own words, for terminals that show ASCII alone. */
+/** ASCII replacements for the symbols that Gong prints, for terminals without Unicode. */
 const ASCII: readonly (readonly [string, string])[] = [
   ['→', '->'],
   ['·', '-'],
@@ -53,14 +53,14 @@ function asciiOf(text: string): string {
   return ASCII.reduce((all, [from, to]) => all.replaceAll(from, to), text);
 }
 
-/** As the locale says, which is named by the first of these that is set (POSIX). */
+/** Checks the locale, which is the first of these variables that is set (POSIX). */
 function isUnicode(): boolean {
   const { LC_ALL, LC_CTYPE, LANG } = process.env;
   const locale = [LC_ALL, LC_CTYPE, LANG].find((name) => name !== undefined && name !== '');
   return locale === undefined || /utf-?8/i.test(locale);
 }
 
-/** A line in several: those that follow are indented by two more than the first. */
+/** Wraps a line at word boundaries. Continuation lines are indented by two more spaces. */
 function brokenAt(line: string, columns: number): readonly string[] {
   if (line.length <= columns) return [line];
   const indent = /^ */.exec(line)?.[0] ?? '';

@@ -2,7 +2,7 @@ import type { EarlyEnd } from '../../results/cluster-log.ts';
 import { assertNever } from '../../lib/assert.ts';
 import { formatInstant } from '../../lib/duration.ts';
 
-/** Why a run ended before its time, one line. */
+/** Describes in one line why a run stopped early. */
 export function describeEarlyEnd(end: EarlyEnd): string {
   const at = formatInstant(end.atNs);
   switch (end.type) {
@@ -10,8 +10,7 @@ export function describeEarlyEnd(end: EarlyEnd): string {
       return `stopped at ${at}, at the first violation (--stop-on-violation)`;
     case 'disk':
       return (
-        `stopped at ${at}: ${formatSize(end.usedBytes)} of ${formatSize(end.maxBytes)} were written, ` +
-        'and what was still to come needs the rest (--max-disk)'
+        `stopped at ${at}: ${formatSize(end.usedBytes)} of ${formatSize(end.maxBytes)} ` + 'written, and the rest is reserved for the results (--max-disk)'
       );
     default:
       return assertNever(end);

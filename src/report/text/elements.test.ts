@@ -15,7 +15,7 @@ test('the summary of elements leaves out empty kinds and names only the first of
   ]);
 });
 
-test('the summary of a set says how long elements were missing', () => {
+test('the summary of a set shows how long elements were missing from reads', () => {
   const set = {
     type: 'set',
     attempted: 2,
@@ -29,7 +29,7 @@ test('the summary of a set says how long elements were missing', () => {
     lostLatency: null,
   } as const;
   expect(explainElements(set)).toEqual([
-    '  elements: 2 attempted, 2 acknowledged · 2 stable · 1 missed at first: 0 of k',
-    '  until all reads had an element: median 0 ns, 99 % 5.00 ms, at most 5.00 ms',
+    '  elements: 2 attempted, 2 acknowledged · 2 stable · 1 stale: 0 of k',
+    '  time until stable in all reads: median 0 ns, p99 5.00 ms, max 5.00 ms',
   ]);
 });

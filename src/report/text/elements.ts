@@ -6,11 +6,11 @@ import type {
 } from '../../../checker/index.ts';
 import { formatDuration } from '../../lib/duration.ts';
 
-/** At most so many elements of each kind are named. */
+/** The maximum number of example elements per kind. */
 const NAMED_MAX = 4;
 const ELEMENT_MAX = 30;
 
-/** Says in a line or two what became of the elements. Kinds that did not occur are left out. */
+/** Summarizes what happened to the elements of a queue or set. Empty kinds are omitted. */
 export function explainElements(elements: QueueElements | SetElements): readonly string[] {
   const { attempted, acknowledged } = elements;
   const begun = `elements: ${attempted} attempted, ${acknowledged} acknowledged`;
@@ -22,8 +22,8 @@ export function explainElements(elements: QueueElements | SetElements): readonly
         named('lost', lost),
         named('duplicated', duplicated),
         named('unexpected', unexpected),
-        named('recovered (their enqueue had no answer)', recovered),
-        named('not taken out', left),
+        named('recovered (enqueue outcome unknown)', recovered),
+        named('not dequeued', left),
       ]),
     ];
   }
@@ -35,11 +35,11 @@ export function explainElements(elements: QueueElements | SetElements): readonly
       `${stable} stable`,
       named('lost', lost),
       named('unexpected', unexpected),
-      named('missed at first', stale),
+      named('stale', stale),
       named('never read', neverRead),
     ]),
-    ...(isLate ? [`  until all reads had an element: ${latencies(stableLatency)}`] : []),
-    ...(lostLatency === null ? [] : [`  until a lost one was gone: ${latencies(lostLatency)}`]),
+    ...(isLate ? [`  time until stable in all reads: ${latencies(stableLatency)}`] : []),
+    ...(lostLatency === null ? [] : [`  time until lost: ${latencies(lostLatency)}`]),
   ];
 }
 
@@ -59,5 +59,5 @@ function named(what: string, { count, first }: SomeElements): string {
 
 function latencies({ medianNs, p99Ns, maxNs }: Latencies): string {
   const [median, most, all] = [medianNs, p99Ns, maxNs].map((ns) => formatDuration(ns));
-  return `median ${median}, 99 % ${most}, at most ${all}`;
+  return `median ${median}, p99 ${most}, max ${all}`;
 }

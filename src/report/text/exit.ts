@@ -1,4 +1,4 @@
-/** What an exit code means, in two words (DESIGN, "Exit codes"). */
+/** The name of each exit code. The names also appear in JSON output. */
 const MEANING: Readonly<Record<number, string>> = {
   0: 'pass',
   1: 'violation',

@@ -45,21 +45,21 @@ const members = {
   committed: 38,
 };
 
-test('of other members it is told who voted in the end, and how long the change took', () => {
+test('a membership fault is described with the final voters and the duration of the change', () => {
   expect(describeFault(fault({ members, requests: [request({})] }))).toBe(
     'fault 3  membership:replace  on n2, n6  2.000 s to 3.000 s: 3 of its operations did not ' +
       'succeed, n1, n3, n6 voted after 120 ms',
   );
 });
 
-test('of what did not come about it is told what the store said', () => {
+test("a rejected membership change is described with the store's error", () => {
   const outcome = { type: 'refused', error: '409 "another change is under way"' } as const;
   expect(describeFault(fault({ members, requests: [request({ outcome })] }))).toContain(
     'asked for n1, n3, n6 to vote: refused (409 "another change is under way")',
   );
 });
 
-test('of leadership that was handed over it is told who led which term, and after how long', () => {
+test('a leadership transfer is described with each new leader, its term and the delay', () => {
   const round = [
     request({ asked: 'n2', led: { term: 4, termBefore: 3 } }),
     request({ asked: 'n3', led: { term: 5, termBefore: 4 }, endedNs: 1.88 * SECOND + MILLISECOND }),
@@ -76,7 +76,7 @@ test('of leadership that was handed over it is told who led which term, and afte
   expect(told).toContain('n2 led term 4 after 120 ms, n3 led term 5 after 1.00 ms');
 });
 
-test('of a fault that only its victims can show it is told what was seen of them', () => {
+test('clock, CPU, memory and restart faults are described with the observations on their victims', () => {
   const told = (kind: string, change: Partial<Injected>): string =>
     describeFault(fault({ kind, victims: ['n2'], ...change })).replace(/^.*succeed, /, '');
   const look = { node: nodeId('n2'), moment: 'in-force' } as const;
@@ -98,7 +98,7 @@ test('of a fault that only its victims can show it is told what was seen of them
   expect(told('clock', { required, seen: clock(-20 * SECOND) })).toBe(
     'the clock of n2 was 20.0 s behind',
   );
-  // An earlier fault counts no more.
+  // Throttling from an earlier fault is not counted.
   const throttled = [
     { ...shortage, ...before, throttledNs: 3 * SECOND },
     { ...shortage, ...look, throttledNs: 4 * SECOND },
@@ -127,7 +127,7 @@ test('of a fault that only its victims can show it is told what was seen of them
   expect(told('rolling', restarted)).toBe('n2 served again after 1.00 s');
 });
 
-test('of a fault of disks it is told what became of writes, once for all to whom the same happened', () => {
+test('a disk fault is described by its effect, with nodes of the same effect grouped', () => {
   const [n1, n2] = [nodeId('n1'), nodeId('n2')];
   const write = { type: 'write', isHealed: false, error: null, tookNs: SECOND } as const;
   const damage = { type: 'damage', wanted: 'bit-flip', done: 'bit-flip' } as const;
@@ -154,7 +154,7 @@ test('of a fault of disks it is told what became of writes, once for all to whom
   ).toBe('n1 refused a damaged wal-1.log@70, n2 coped with a damaged snapshot-5@9');
 });
 
-test('of a cut it is told how long it took to be in force, where that was recorded', () => {
+test('a partition is described with its injection time if that was recorded', () => {
   const cut: Partial<Injected> = {
     kind: 'partition',
     required: ['links-cut'],

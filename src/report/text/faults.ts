@@ -4,27 +4,27 @@ import { formatInstant } from '../../lib/duration.ts';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
 import type { FaultWindow } from '../../results/verdict.ts';
 
-/** One line: which fault, on whom, when, and the evidence that it bit. */
+/** Describes a fault in one line: its kind, victims, times and observed effects. */
 export function describeFault(fault: FaultRecord): string {
   const name = `fault ${fault.fault + 1}  ${fault.kind}:${fault.shape}`;
-  if (fault.outcome === 'skipped') return `${name}  not injected: the run ended before`;
+  if (fault.outcome === 'skipped') return `${name}  not injected: the run ended first`;
   if (fault.outcome === 'unresolved') {
-    const why = fault.voters === undefined ? 'no leader was known' : 'too few voted';
+    const why = fault.voters === undefined ? 'no leader was known' : 'too few voting members';
     return `${name}  not injected: ${why}`;
   }
   const { election, victimOperations } = fault;
   const { fail, info, delayed = 0 } = victimOperations;
   const seen = [
     `${fail + info} of its operations did not succeed`,
-    delayed > 0 ? `${delayed} had to wait for it` : undefined,
+    delayed > 0 ? `${delayed} were delayed` : undefined,
     ...fault.required.flatMap((name) => evidence.get(name)?.seen?.(fault) ?? []),
     election === null
       ? undefined
-      : `${election.node} took over in term ${election.term} (was ${election.termBefore})`,
+      : `${election.node} became leader in term ${election.term} (was ${election.termBefore})`,
     ...fault.processes
       .filter(({ pidBefore, pidAfter }) => pidBefore !== pidAfter)
       .map(
-        ({ node, pidBefore, pidAfter }) => `${node} came back, pid ${pidBefore} then ${pidAfter}`,
+        ({ node, pidBefore, pidAfter }) => `${node} restarted (pid ${pidBefore} → ${pidAfter})`,
       ),
   ].filter((part) => part !== undefined);
   return (
@@ -33,12 +33,12 @@ export function describeFault(fault: FaultRecord): string {
   );
 }
 
-/** ` on n1, n2`; empty when nobody knows whom it hits: a script's own business. */
+/** Formats ` on n1, n2`; empty if the victims are unknown, as for a custom script. */
 export function onVictims(victims: readonly string[]): string {
   return victims.length === 0 ? '' : ` on ${victims.join(', ')}`;
 }
 
-/** `partition:leader-minority of n1, n5, 13.848 s to 17.710 s`. */
+/** Formats a fault as `partition:leader-minority of n1, n5, 13.848 s to 17.710 s`. */
 export function describeFaultInForce(
   { kind, shape, victims, startTime, healTime, lines }: FaultWindow,
   form?: InstantForm,
@@ -51,9 +51,9 @@ export function describeFaultInForce(
   return `${name}${of}, ${format(start)} to ${heal === null ? 'the end' : format(heal)}`;
 }
 
-/** All that were in force, or that there was none. */
+/** Lists the active faults, or states that there were none. */
 export function describeFaultsInForce(faults: readonly FaultWindow[]): string {
   return faults.length === 0
-    ? 'no fault was in force'
+    ? 'no fault was active'
     : `during ${faults.map((fault) => describeFaultInForce(fault)).join(' and ')}`;
 }

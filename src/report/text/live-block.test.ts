@@ -17,7 +17,7 @@ const PROGRESS = {
   term: 3,
 } as unknown as RunProgress;
 
-test('a block is drawn again in its place; messages stay above it; in the end nothing of it is left', () => {
+test('the live block is redrawn in place below messages and erased at the end', () => {
   const terminal = new FakeTerminal(40);
   const view = makeRunView(terminal);
   view.say('the plan\n');
@@ -40,7 +40,7 @@ test('a block is drawn again in its place; messages stay above it; in the end no
   expect(terminal.shown).toBe('the plan\ninterrupted: healing\nexit 0');
 });
 
-test('the cursor stands at the beginning of a line below the block, and is never hidden', () => {
+test('the cursor stays visible at the start of the line below the live block', () => {
   const terminal = new FakeTerminal(60);
   const view = makeRunView(terminal);
   view.progress(PROGRESS);
@@ -51,7 +51,7 @@ test('the cursor stands at the beginning of a line below the block, and is never
   expect(terminal.shown).toContain('13 of 30 s');
 });
 
-test('whatever the width and whatever is drawn, only the last block is on the screen', () => {
+test('only the last drawn block is on the screen, for any width and content', () => {
   const line = fc
     .string({ unit: 'grapheme', maxLength: 120 })
     .map((text) => text.replaceAll('\n', ' '));
@@ -78,7 +78,7 @@ test('whatever the width and whatever is drawn, only the last block is on the sc
   );
 });
 
-test('a terminal that became narrower shows a line in several rows, and all of them go', () => {
+test('erasing the live block removes all wrapped rows after the terminal is narrowed', () => {
   const terminal = new FakeTerminal(40);
   const block = new LiveBlock(terminal);
   block.draw(['x'.repeat(30), 'y']);
@@ -88,13 +88,13 @@ test('a terminal that became narrower shows a line in several rows, and all of t
   expect(terminal.written).toBe('\u001B[4A\r\u001B[J');
 });
 
-test('names cannot bring escape sequences or wide characters into the block', () => {
+test('the live block replaces escape sequences and wide characters', () => {
   const terminal = new FakeTerminal(40);
   new LiveBlock(terminal).draw(['a\u001B[31mb\t\u4E2D\u0301']);
   expect(terminal.shown).toBe('a?[31mb???');
 });
 
-test('the block fits into 80 columns: elapsed, rate, quantiles, counts, leader, term, fault', () => {
+test('the progress block shows time, rate, latency, counts, leader and fault within 80 columns', () => {
   const lines = progressLines(PROGRESS);
   expect(lines).toEqual([
     `  ${bar(0.4, 24)}  12 of 30 s`,
@@ -109,13 +109,13 @@ test('the block fits into 80 columns: elapsed, rate, quantiles, counts, leader, 
   expect(silent[1]).toBe('  0 ok/s   nothing succeeds');
 });
 
-test('a bar is never shorter or longer than it should be', () => {
+test('a progress bar always has the requested width', () => {
   expect(bar(0, 4)).toBe('░░░░');
   expect(bar(0.5, 4)).toBe('██░░');
   expect(bar(3, 4)).toBe('████');
 });
 
-test('where there is no terminal, progress is plain lines without a single escape sequence', () => {
+test('without a terminal, progress is printed as plain lines without escape sequences', () => {
   let written = '';
   const view = makeRunView({
     isTTY: false,
@@ -134,7 +134,7 @@ test('where there is no terminal, progress is plain lines without a single escap
   ]);
 });
 
-test('nothing is drawn with --json, nor on a terminal that cannot move its cursor', () => {
+test('no live block is drawn with --json or on a dumb terminal', () => {
   const shows = (flags?: { readonly json: boolean }): boolean => {
     const terminal = new FakeTerminal(80);
     const view = makeRunView(terminal, flags);

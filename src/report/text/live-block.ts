@@ -1,10 +1,13 @@
-/** What a terminal must offer: its width changes while the run goes on. */
+/** The terminal interface. `columns` can change at any time. */
 export interface Screen {
   write(text: string): unknown;
   readonly columns?: number;
 }
 
-/** Whether something may be drawn in place: nobody looks at a pipe, and a dumb terminal cannot move its cursor. */
+/**
+ * Returns whether lines can be redrawn in place, which needs a terminal with cursor movement and no
+ * `--json`.
+ */
 export function isLive(
   stream: { readonly isTTY?: boolean | undefined },
   flags: { readonly json?: boolean | undefined } = {},
@@ -13,13 +16,13 @@ export function isLive(
 }
 
 const COLUMNS_DEFAULT = 80;
-/** To the first column, and everything from there on is cleared. */
+/** Moves to the first column and clears the rest of the screen. */
 const CLEAR_BELOW = '\r\u001B[J';
 
 /**
- * A few lines at the end of a terminal that are drawn again and again in place. The cursor stands below
- * them, at the beginning of a line, and is never hidden: whatever ends the process leaves a terminal
- * that is as it should be, and a stray message stands on a line of its own.
+ * A block of lines at the bottom of a terminal that is redrawn in place. The cursor stays visible
+ * at the start of the line below, so the terminal is left intact however the process ends, and
+ * stray output starts on its own line.
  */
 export class LiveBlock {
   readonly #screen: Screen;
@@ -29,15 +32,15 @@ export class LiveBlock {
     this.#screen = screen;
   }
 
-  /** @param lines - printable text without escape sequences; what does not fit is cut off */
+  /** @param lines - printable text without escape sequences; long lines are truncated */
   draw(lines: readonly string[]): void {
-    // One column stays free: a full line would leave the cursor between two lines.
+    // The last column stays free, because a full line would leave the cursor's row ambiguous.
     const shown = lines.map((line) => fitted(line, this.#columns - 1));
     this.#screen.write(`${this.#clearing()}${shown.map((line) => `${line}\n`).join('')}`);
     this.#drawn = shown;
   }
 
-  /** Writes text above the block's place; the block comes back with the next `draw`. */
+  /** Erases the block and prints text in its place. The next `draw` restores the block below it. */
   say(text: string): void {
     this.#screen.write(`${this.#clearing()}${text}`);
     this.#drawn = [];
@@ -55,7 +58,7 @@ export class LiveBlock {
 
   #clearing(): string {
     if (this.#drawn.length === 0) return '';
-    // A terminal that has become narrower shows a line in several rows.
+    // After the terminal is narrowed, a line can take several rows.
     const rows = this.#drawn.reduce(
       (sum, line) => sum + Math.max(1, Math.ceil(line.length / this.#columns)),
       0,
@@ -64,13 +67,15 @@ export class LiveBlock {
   }
 }
 
-/** Characters that take one column each, as far as anybody can know; others become a question mark. */
+/**
+ * Truncates a line, and replaces characters that may not be one column wide with a question mark.
+ */
 function fitted(line: string, columns: number): string {
   const narrow = line.replaceAll(/[^\u0020-\u007E\u00A0-\u024F\u2026\u2580-\u259F\u03BC]/gu, '?');
   return narrow.length <= columns ? narrow : `${narrow.slice(0, Math.max(0, columns - 1))}…`;
 }
 
-/** A bar of so many columns, filled by a share from 0 to 1. */
+/** Draws a progress bar for a share from 0 to 1. */
 export function bar(share: number, columns: number): string {
   const filled = Math.round(Math.min(1, Math.max(0, share)) * columns);
   return '█'.repeat(filled) + '░'.repeat(columns - filled);

@@ -21,26 +21,24 @@ const CLOSED: LoadReport = {
   lateNs: { p50: 0, p99: 0, max: 0 },
 };
 
-test('a load that was made is one line with its rate, lateness and cost', () => {
+test('a load that reached its rate is described in one line with rate, start delay and CPU use', () => {
   expect(describeLoad(OPEN)).toEqual([
-    'load  4999/s started, p50 800 µs and at most 1.40 ms late; this process used 41 % of a core',
+    'load  4999/s started, start delay p50 800 µs, max 1.40 ms; the generator used 41 % of a core',
   ]);
-  expect(describeLoad(CLOSED)).toEqual(['load  4999/s started; this process used 41 % of a core']);
+  expect(describeLoad(CLOSED)).toEqual(['load  4999/s started; the generator used 41 % of a core']);
 });
 
-test('a rate that was not reached is said, with what the clients did meanwhile', () => {
+test('a missed rate is reported with the utilization of the clients', () => {
   const short = { ...OPEN, started: 31_200, startedPerSecond: 3_120, neverStarted: 18_800 };
   expect(describeLoad({ ...short, clientsBusyShare: 0.99 })[1]).toBe(
-    '  asked for 5000/s, 3120/s were started: the clients were all busy (99 % of the time): ' +
-      'more of them may help (--concurrency, now 64), if the store can do more; ' +
-      '18800 operations were due and never started, and no latency has them',
+    '  requested 5000/s, started 3120/s: all clients were busy (99 % of the time), so a ' + 'higher --concurrency (now 64) may help if the store has spare capacity; 18800 scheduled ' + 'operations never started and are missing from the latencies',
   );
   expect(describeLoad({ ...short, clientsBusyShare: 0.5 })[1]).toContain('busy 50 % of the time;');
   const slow = { ...short, generatorCpuShare: 0.97 };
   expect(describeLoad(slow)[0]).toContain('97 % of a core');
-  expect(describeLoad(slow)[2]).toContain('the load generator was the limit');
+  expect(describeLoad(slow)[2]).toContain('bottleneck');
 });
 
-test('a closed loop that uses its whole core is told to be the limit itself', () => {
-  expect(describeLoad({ ...CLOSED, generatorCpuShare: 0.95 })[1]).toContain('was the limit');
+test('a closed-loop generator that uses a whole core is reported as the bottleneck', () => {
+  expect(describeLoad({ ...CLOSED, generatorCpuShare: 0.95 })[1]).toContain('bottleneck');
 });

@@ -1,26 +1,25 @@
 import { formatDuration } from '../../lib/duration.ts';
 import { countUnsent, type LoadReport } from '../../analysis/statistics/load.ts';
 
-/** From here on the process that makes the load is what limits it. */
+/** Above this CPU share, the load generator is the bottleneck. */
 const CPU_SHARE_LIMIT = 0.9;
 const BUSY_SHARE_LIMIT = 0.9;
-/** A rate that was missed by less is kept. */
+/** A smaller shortfall counts as reaching the requested rate. */
 const SHORTFALL_SHARE = 0.01;
 
-/** The load that was made, and where it fell short of what was asked for: lines for people. */
+/** Describes the generated load and any shortfall from the requested rate. */
 export function describeLoad(load: LoadReport): string[] {
   const { askedPerSecond, startedPerSecond, lateNs, generatorCpuShare } = load;
   const late =
     askedPerSecond === null
       ? ''
-      : `, p50 ${formatDuration(lateNs.p50)} and at most ${formatDuration(lateNs.max)} late`;
+      : `, start delay p50 ${formatDuration(lateNs.p50)}, max ${formatDuration(lateNs.max)}`;
   const isSaturated = generatorCpuShare >= CPU_SHARE_LIMIT;
   return [
-    `load  ${perSecond(startedPerSecond)} started${late}; ` +
-      `this process used ${percent(generatorCpuShare)} of a core`,
+    `load  ${perSecond(startedPerSecond)} started${late}; the generator used ` + `${formatPercent(generatorCpuShare, 0)} of a core`,
     ...(isFallingShort(load) ? [describeShortfall(load)] : []),
     ...(isSaturated
-      ? ['  the load generator was the limit: latencies hold its own waiting, too']
+      ? ['  the load generator was the bottleneck: latencies include its own queueing']
       : []),
   ];
 }
@@ -33,12 +32,10 @@ function describeShortfall(load: LoadReport): string {
   const { askedPerSecond, startedPerSecond, neverStarted, clientsBusyShare, concurrency } = load;
   const clients =
     clientsBusyShare >= BUSY_SHARE_LIMIT
-      ? `the clients were all busy (${percent(clientsBusyShare)} of the time): ` +
-        `more of them may help (--concurrency, now ${concurrency}), if the store can do more`
-      : `the clients were busy ${percent(clientsBusyShare)} of the time`;
+      ? `all clients were busy (${formatPercent(clientsBusyShare, 0)} of the time), so a higher ` + `--concurrency (now ${concurrency}) may help if the store has spare capacity`
+      : `the clients were busy ${formatPercent(clientsBusyShare, 0)} of the time`;
   return (
-    `  asked for ${perSecond(askedPerSecond ?? 0)}, ${perSecond(startedPerSecond)} were started: ` +
-    `${clients}; ${neverStarted} operations were due and never started, and no latency has them`
+    `  requested ${perSecond(askedPerSecond ?? 0)}, started ${perSecond(startedPerSecond)}: ` + `${clients}; ${neverStarted} scheduled operations never started and are missing from the ` + 'latencies'
   );
 }
 
@@ -46,6 +43,4 @@ function perSecond(rate: number): string {
   return rate < 10 ? `${Number(rate.toPrecision(2))}/s` : `${Math.round(rate)}/s`;
 }
 
-function percent(share: number): string {
-  return `${Math.round(share * 100)} %`;
-}
+

@@ -3,29 +3,29 @@ import type { RunError } from '../../results/cluster-log.ts';
 import { failureMessage } from '../../lib/failure-message.ts';
 
 /**
- * Environment variable. A parent `gong` sets it to `1` to receive each error of its child as a `RunError` over the
- * IPC channel. The output of `--json` is not enough for that: a command that fails early prints none.
+ * A parent `gong` sets this environment variable to `1` to receive its child's errors as `RunError`
+ * messages over IPC. `--json` is not enough, because a command that fails early prints no JSON.
  */
 export const SEND_ERRORS = 'GONG_SEND_ERRORS';
 
 /**
- * Prints an error on standard error, and sends it to a parent process that asked for errors.
+ * Prints an error to standard error, and sends it to the parent process if requested.
  *
- * @param log - the file that holds the stack, if there is one
+ * @param log - the file that contains the stack trace, if any
  */
 export function printFailure(error: unknown, log?: string): void {
   process.stderr.write(failureMessage(error, log));
   sendFailure(error);
 }
 
-/** Sends an error to a parent process that asked for errors. */
+/** Sends an error to the parent process if it set `GONG_SEND_ERRORS`. */
 export function sendFailure(error: unknown): void {
   if (process.env[SEND_ERRORS] !== '1') return;
   // The callback discards the error of a closed channel.
   process.send?.(runError(error), undefined, undefined, () => {});
 }
 
-/** An error as data, for JSON documents and parent processes. */
+/** Converts an error to plain data for JSON output and parent processes. */
 export function runError(error: unknown): RunError {
   if (error instanceof UserError) return { code: error.code, what: error.message, why: error.why };
   const what = error instanceof Error ? `${error.name}: ${error.message}` : String(error);

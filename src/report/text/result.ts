@@ -15,7 +15,7 @@ import { describeStatistics } from './statistics.ts';
 
 const FAULTS_BEFORE_CRASH = 3;
 
-/** What a run measured and which faults bit; the verdict stands elsewhere. */
+/** Formats the measurements and faults of a run. The verdict is printed separately. */
 export function describeResult(facts: RunFacts): string {
   const { statistics, load, outcome } = facts;
   // The first crash comes before all figures, so that nobody has to scroll for it.
@@ -27,13 +27,13 @@ export function describeResult(facts: RunFacts): string {
   lines.push(...facts.faults.map(describeFault), ...others.map(describeExit));
   const { silentNodes = [], gatesKept = [] } = outcome ?? {};
   if (silentNodes.length > 0) {
-    lines.push(`final reads were not all answered by ${silentNodes.join(', ')}`);
+    lines.push(`final reads got no response from ${silentNodes.join(', ')}`);
   }
-  if (gatesKept.length > 0) lines.push(`gates  ${gatesKept.length} kept`);
+  if (gatesKept.length > 0) lines.push(`${plural(gatesKept.length, 'sanity check')} passed`);
   return lines.length === 0 ? '' : `${lines.join('\n')}\n`;
 }
 
-/** What stands below the verdict: nodes that crashed, gates that failed, and what was known before. */
+/** Formats the text below the verdict: node crashes, failed sanity checks and known failures. */
 export function describeDoubts({ exits, faults, gateFailures, outcome }: RunFacts): string {
   const failed = gateFailures.map(
     ({ gate, sentence }) => `PROVED NOTHING  ${gate}\n  ${sentence}\n`,
@@ -46,7 +46,7 @@ export function describeDoubts({ exits, faults, gateFailures, outcome }: RunFact
   );
 }
 
-/** Which node, when, how, and what it said last; empty when none crashed. */
+/** Formats each node crash with the node's last log lines; empty if no node crashed. */
 function describeCrashes(exits: RunFacts['exits']): string {
   const { told, more } = crashesOf(exits);
   const lines = told.flatMap(({ node, sentence, lastLines }) => [
@@ -54,14 +54,16 @@ function describeCrashes(exits: RunFacts['exits']): string {
     ...(lastLines === undefined
       ? []
       : lastLines.length === 0
-        ? ['  it had said nothing']
-        : [`  its last lines, of logs/${node}.log:`, ...lastLines.map((line) => `    ${line}`)]),
+        ? ['  its log is empty']
+        : [`  last lines of logs/${node}.log:`, ...lastLines.map((line) => `    ${line}`)]),
   ]);
   if (more > 0) lines.push(`NODE CRASHED  ${more} more times`);
   return lines.map((line) => `${line}\n`).join('');
 }
 
-/** The last faults before the first crash, and how to repeat them; empty without either. */
+/**
+ * Formats the last faults before the first crash and how to replay them; empty without such faults.
+ */
 function describeSchedule(exits: RunFacts['exits'], faults: RunFacts['faults']): string {
   const crash = exits.find(hasCrashed);
   const before = faults
@@ -74,15 +76,14 @@ function describeSchedule(exits: RunFacts['exits'], faults: RunFacts['faults']):
     );
   if (before.length === 0) return '';
   return (
-    `  last faults before the first crash: ${before.join('; ')}\n` +
-    "  to repeat all faults, replace --nemesis by --schedule and this run's directory\n"
+    `  last faults before the first crash: ${before.join('; ')}\n  to repeat all faults, ` + "replace --nemesis with --schedule and this run's directory\n"
   );
 }
 
-/** One line for each known failure; empty without `--expect`. */
+/** Formats one line per known failure; empty without `--expect`. */
 export function describeKnown(applied: AppliedExpectations | undefined): string {
   if (applied === undefined) return '';
   const lines = describeExpectations(applied).map((line) => `KNOWN FAILURES  ${line}\n`);
-  const excused = 'KNOWN FAILURES  every violation is a known one: it does not fail this run\n';
+  const excused = 'KNOWN FAILURES  all violations are known failures and do not fail this run\n';
   return lines.join('') + (applied.excuses ? excused : '');
 }

@@ -6,16 +6,18 @@ import { stillPossible } from '../../analysis/staleness/promises.ts';
 import type { ReportedStaleRead, StalenessReport } from '../../analysis/staleness/report.ts';
 import type { StaleRow } from '../../analysis/staleness/rows.ts';
 
-/** How stale the reads of a history were, for people. */
+/** The formatted staleness of a history's reads. */
 export interface StaleReadsText {
-  /** `380 of 1673 reads (--read-mode stale) were stale, 22.7 %: by up to 1.52 s`. */
+  /**
+   * A summary such as `380 of 1673 reads (--read-mode stale) were stale, 22.7 %: by up to 1.52 s`.
+   */
   readonly headline: string;
   readonly header: readonly string[];
-  /** All nodes, then each. */
+  /** One row for all nodes, then one per node. */
   readonly rows: readonly (readonly string[])[];
-  /** What holds for the whole history, a sentence each. */
+  /** The consistency properties of the whole history, one per line. */
   readonly sentences: readonly string[];
-  /** The latest reads, the worst first. */
+  /** The stalest reads, worst first. */
   readonly worst: readonly string[];
 }
 
@@ -30,21 +32,21 @@ const NAMES: Readonly<Record<Guarantee, string>> = {
 };
 
 const UNMEASURED = {
-  repeated: 'their value was written more than once, so nobody knows which write they saw',
-  'unknown-beginning': 'their value may be from before the history',
-  'depends-on-state': 'what was written to their key depends on what was there (append)',
+  repeated: 'their value was written more than once, so the write that they saw is ambiguous',
+  'unknown-beginning': 'their value may predate the history',
+  'depends-on-state': 'writes to their key depend on the previous value (append)',
 } as const;
 
 const UNDECIDED: Readonly<Record<Undecided, string>> = {
-  'no-version-order': 'no order of the writes explains the history',
+  'no-version-order': 'no write order explains the history',
   'unknown-initial-value': 'it depends on the unknown initial value',
-  'search-limit': 'the search for an order of the writes reached its limit',
+  'search-limit': 'the search for a write order reached its limit',
 };
 
 const CORRUPT = {
-  'never-written': 'nobody wrote',
+  'never-written': 'was never written',
   'written-later': 'was written only later',
-  'write-failed': 'only a failed operation had written',
+  'write-failed': 'was written only by a failed operation',
 } as const;
 
 export function describeStaleReads(report: StalenessReport): StaleReadsText {
@@ -62,11 +64,10 @@ export function describeStaleReads(report: StalenessReport): StaleReadsText {
       ...(first === undefined
         ? []
         : [
-            `CORRUPT: ${count(corrupt.length, 'read')} returned what was never there, which is not staleness; the first ` +
-              `${shown(first.value)}, which ${CORRUPT[first.why]} (line ${first.line})`,
+            `CORRUPT: ${plural(corrupt.length, 'read')} returned a value that was never ` + `stored, which is not staleness; the first returned ${shown(first.value)}, which ` + `${CORRUPT[first.why]} (line ${first.line})`,
           ]),
       ...unmeasured.map(
-        ({ why, reads }) => `${count(reads, 'read')} not measured: ${UNMEASURED[why]}`,
+        ({ why, reads }) => `${plural(reads, 'read')} not measured: ${UNMEASURED[why]}`,
       ),
       ...(isMeasured || unmeasured.length > 0 || hasAnomalies(report) ? describeWhole(report) : []),
     ],
@@ -74,12 +75,15 @@ export function describeStaleReads(report: StalenessReport): StaleReadsText {
   };
 }
 
-/** Whether the history deviates from a single copy in any way, so that a report needs the details. */
+/**
+ * Returns whether the history deviates from single-copy behaviour, so that a report needs the
+ * details.
+ */
 export function hasAnomalies({ k }: StalenessReport): boolean {
   return k.value !== 1;
 }
 
-/** What the history as a whole says. */
+/** Describes the Δ-atomicity, k-atomicity and session guarantees of the whole history. */
 function describeWhole(report: StalenessReport): readonly string[] {
   return [
     describeDelta(report.delta),
@@ -93,12 +97,12 @@ function headlineOf({ rows, readMode }: StalenessReport): string {
   const [all] = rows;
   const mode = readMode === null ? '' : ` (--read-mode ${readMode})`;
   if (all === undefined || all.reads === 0) return `no read could be measured${mode}`;
-  const of = `of ${count(all.reads, 'read')}${mode}`;
+  const of = `of ${plural(all.reads, 'read')}${mode}`;
   if (all.stale === 0) return `none ${of} was stale`;
   const late = all.maxNs === null ? '' : `${lateness(all.maxNs)} and `;
   return (
     `${all.stale} ${of} ${all.stale === 1 ? 'was' : 'were'} stale, ${share(all)}: ` +
-    `by up to ${late}${count(all.versionsMax, 'version')}`
+    `by up to ${late}${plural(all.versionsMax, 'version')}`
   );
 }
 
@@ -114,13 +118,13 @@ function cells(row: StaleRow): readonly string[] {
   ];
 }
 
-/** Formats a delay: `0` without a unit, and long ones in days. */
+/** Formats a staleness: `0` without a unit, and long durations in days. */
 export function lateness(ns: number): string {
   if (ns >= 2 * DAY) return `${(ns / DAY).toFixed(ns < 100 * DAY ? 1 : 0)} days`;
   return ns === 0 ? '0' : formatDuration(ns);
 }
 
-/** Never 0.0 % of something. */
+/** Formats the share of stale reads. A nonzero share is never rounded to 0.0 %. */
 export function share({ stale, reads }: Pick<StaleRow, 'stale' | 'reads'>): string {
   if (stale === 0) return '0 %';
   const percent = (100 * stale) / reads;
@@ -128,42 +132,42 @@ export function share({ stale, reads }: Pick<StaleRow, 'stale' | 'reads'>): stri
 }
 
 function describeDelta(delta: Smallest | null): string {
-  if (delta === null) return 'Δ-atomic for no Δ that is known: the history has no times';
+  if (delta === null) return 'Δ-atomicity: unknown, because the history has no timestamps';
   if (delta.value === null)
-    return 'Δ-atomic for no Δ: writes were lost or reordered, or a value was found that was never there';
+    return 'Δ-atomicity: violated for every Δ, because writes were lost or reordered, or a read ' + 'returned a value that was never stored';
   if (delta.value === 0) {
     return delta.isExact
-      ? 'Δ = 0: linearizable, as if there were one copy'
-      : 'Δ is 0 or more: not every operation could be taken into account';
+      ? 'Δ-atomicity: Δ = 0, so the history is linearizable'
+      : 'Δ-atomicity: Δ ≥ 0; some operations could not be analyzed';
   }
-  if (!delta.isExact) return `Δ is at least ${lateness(delta.value)}: a lower bound`;
-  return `Δ = ${lateness(delta.value)}: were all reads asked for so much earlier, the history would be linearizable`;
+  if (!delta.isExact) return `Δ-atomicity: Δ ≥ ${lateness(delta.value)} (lower bound)`;
+  return `Δ-atomicity: reads were at most ${lateness(delta.value)} stale`;
 }
 
 function describeK({ value, isExact }: Smallest): string {
-  if (value === null) return 'k-atomic for no k';
+  if (value === null) return 'k-atomicity: violated for every k';
   return isExact
-    ? `k = ${value}: each read returned ${value === 1 ? 'the newest version' : `one of the ${value} newest versions`}`
-    : `k is at least ${value}: a lower bound`;
+    ? `k-atomicity: k = ${value}, each read returned ` + `${value === 1 ? 'the newest version' : `one of the ${value} newest versions`}`
+    : `k-atomicity: k ≥ ${value} (lower bound)`;
 }
 
 function describeGuarantee({ guarantees }: StalenessReport, name: Guarantee): string {
   const { tested, broken, undecided } = guarantees[name];
-  if (undecided !== null) return `${NAMES[name]}: not decided: ${UNDECIDED[undecided]}`;
-  if (broken > 0) return `${NAMES[name]}: BROKEN by ${broken} of ${count(tested, 'operation')}`;
+  if (undecided !== null) return `${NAMES[name]}: undecided, because ${UNDECIDED[undecided]}`;
+  if (broken > 0) return `${NAMES[name]}: VIOLATED by ${broken} of ${plural(tested, 'operation')}`;
   return tested === 0
-    ? `${NAMES[name]}: no operation could have shown that it is broken`
-    : `${NAMES[name]}: kept by ${count(tested, 'operation')}`;
+    ? `${NAMES[name]}: not tested by any operation`
+    : `${NAMES[name]}: satisfied by ${plural(tested, 'operation')}`;
 }
 
 function describePossible(report: StalenessReport): string {
   const possible = stillPossible(report);
-  if (possible.type === 'linearizable') return 'it may promise linearizability';
-  if (possible.type === 'nothing') return 'it may promise none of this: it lost or made up values';
+  if (possible.type === 'linearizable') return 'the history is consistent with linearizability';
+  if (possible.type === 'nothing') return 'the history satisfies none of these guarantees: the store lost or invented values';
   const { guarantees } = possible;
   return guarantees.length === 0
-    ? 'it may promise no more than that a value which is read had been written'
-    : `it may still promise ${guarantees.map((each) => NAMES[each]).join(', ')}`;
+    ? 'the only guarantee left is that every value read had been written'
+    : `the history is still consistent with ${guarantees.map((each) => NAMES[each]).join(', ')}`;
 }
 
 function describeRead(read: ReportedStaleRead): string {
@@ -171,12 +175,12 @@ function describeRead(read: ReportedStaleRead): string {
   const state = [role, term === null ? null : `term ${term}`].filter((word) => word !== null);
   const where =
     node === null ? '' : ` on ${node}${state.length === 0 ? '' : ` (${state.join(', ')})`}`;
-  const late = read.lateNs === null ? '' : `${lateness(read.lateNs)} late, `;
+  const late = read.lateNs === null ? '' : `${lateness(read.lateNs)} stale, `;
   const during = faults.length === 0 ? '' : `, during ${faults.join(', ')}`;
   return (
     `line ${line}: read${key === null ? '' : ` of ${shortened(key, 40)}`} by process ${process}${where}` +
     `${atNs === null ? '' : ` at ${formatInstant(atNs)}`} returned ${shown(value)}, overwritten by ${shown(newerValue)}: ` +
-    `${late}${count(read.versionsBehind, 'version')} behind${during}`
+    `${late}${plural(read.versionsBehind, 'version')} behind${during}`
   );
 }
 
@@ -186,6 +190,4 @@ function shown(value: StalenessReport['stale'][number]['value']): string {
   return shortened(text, 40);
 }
 
-function count(number: number, what: string): string {
-  return `${number} ${what}${number === 1 ? '' : 's'}`;
-}
+

@@ -1,14 +1,14 @@
 import { formatDuration } from '../../lib/duration.ts';
 import type { StalenessRow } from '../../analysis/statistics/staleness.ts';
 
-/** How stale reads were, for people: a sentence, and a table with a row per node. */
+/** The formatted staleness of one read mode: a summary and a table with one row per node. */
 export interface StalenessText {
   readonly sentence: string;
   readonly header: readonly string[];
   readonly rows: readonly (readonly string[])[];
 }
 
-/** @returns one for each read mode */
+/** Formats the staleness that the workload recorded, with one entry per read mode. */
 export function describeStaleness(rows: readonly StalenessRow[]): readonly StalenessText[] {
   return rows
     .filter(({ node }) => node === null)
@@ -23,8 +23,7 @@ function sentenceOf({ readMode, reads, stale, age, versions }: StalenessRow): st
   const of = `of ${reads} reads (--read-mode ${readMode})`;
   if (stale === 0) return `none ${of} was stale`;
   return (
-    `${stale} ${of} ${stale === 1 ? 'was' : 'were'} stale, ${share(stale, reads)}: by up to ` +
-    `${formatDuration(age.maxNs)} and ${versions.max} version${versions.max === 1 ? '' : 's'}`
+    `${stale} ${of} ${stale === 1 ? 'was' : 'were'} stale, ${share({ stale, reads })}: by up ` + `to ${formatDuration(age.maxNs)} and ${plural(versions.max, 'version')}`
   );
 }
 
@@ -36,13 +35,9 @@ function cells({ node, reads, stale, age, versions }: StalenessRow): readonly st
   return [
     node ?? '',
     String(reads),
-    stale === 0 ? '0' : share(stale, reads),
+    stale === 0 ? '0' : share({ stale, reads }),
     ...late.map((cell) => (stale === 0 ? '-' : cell)),
   ];
 }
 
-/** Never 0.0 % of something. */
-function share(stale: number, reads: number): string {
-  const percent = (100 * stale) / reads;
-  return `${percent < 0.1 ? '<0.1' : percent.toFixed(1)} %`;
-}
+

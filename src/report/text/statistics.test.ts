@@ -28,7 +28,7 @@ function measured(hasFault: boolean): RunStatisticsSnapshot {
   return statistics.snapshot(4_000 * MS);
 }
 
-test('a run with faults shows latencies by phase, and names the fault of a window', () => {
+test('the statistics of a run with faults show latencies by phase and the fault behind each outage', () => {
   const lines = describeStatistics(measured(true));
   expect(lines[0]).toBe('operations  4 ok, 0 fail, 0 info; 1 ok/s');
   expect(lines[1]).toMatch(/^ +ok\/s +ok +p50 +p99 +max$/);
@@ -38,12 +38,12 @@ test('a run with faults shows latencies by phase, and names the fault of a windo
   expect(lines[6]).toMatch(/^ {2}write +20\.0 ms, 20\.0 ms +1\.65 s, 1\.65 s +-$/);
   expect(Math.max(...lines.slice(0, 7).map((line) => line.length))).toBeLessThan(80);
   expect(lines.slice(7)).toEqual([
-    'unavailable  1.65 s at most, from 0.050 s; 1 stretch of 500 ms or more, 1.65 s in all',
+    'unavailable  longest 1.65 s, from 0.050 s; 1 period of 500 ms or more, 1.65 s in total',
     '  1.65 s  0.050 s to 1.700 s, in fault 3, kill:leader',
   ]);
 });
 
-test('how stale reads were is a table with a row per node', () => {
+test('the statistics show staleness as a table with one row per node', () => {
   const watch = new StalenessWatch();
   watch.wrote('k', 1, 1e9);
   watch.read({ key: 'k', version: 0, node: 'n2', invokedNs: 3e9 });
@@ -62,13 +62,13 @@ test('how stale reads were is a table with a row per node', () => {
 test('a run without faults shows no phases', () => {
   const lines = describeStatistics(measured(false));
   expect(lines[1]).not.toContain('steady');
-  expect(lines.at(-1)).toBe('  1.65 s  0.050 s to 1.700 s, no fault near');
+  expect(lines.at(-1)).toBe('  1.65 s  0.050 s to 1.700 s, no fault nearby');
 });
 
-test('where nothing was measured there is no table', () => {
+test('the statistics of a run without operations have no table', () => {
   expect(describeStatistics(new RunStatistics({ startNs: 0 }).snapshot(1e9))).toEqual([
     'operations  0 ok, 0 fail, 0 info; 0 ok/s',
-    'unavailable  0 ns at most, from 0.000 s',
+    'unavailable  longest 0 ns, from 0.000 s',
   ]);
 });
 
@@ -80,7 +80,7 @@ function asked(...texts: readonly string[]): Threshold[] {
   });
 }
 
-test('each threshold is shown with its value, kept or broken', () => {
+test('each threshold is shown with its measured value and its result', () => {
   const thresholds = asked('max(read) < 50ms', 'unavailable < 1s', 'p50(write, recovery) < 1s');
   const statistics = measured(true);
   const results = thresholds.map((one) => evaluateThreshold(one, statistics));
@@ -92,7 +92,7 @@ test('each threshold is shown with its value, kept or broken', () => {
   );
 });
 
-test('thresholds that were not evaluated are not passed over', () => {
+test('thresholds that were not evaluated are reported as such', () => {
   const thresholds = asked('max(read) < 50ms');
   expect(describeThresholds(thresholds, { interrupted: true, statistics: measured(true) })).toBe(
     'thresholds  not evaluated: the run was interrupted\n',

@@ -9,10 +9,13 @@ import type {
 } from '../../analysis/statistics/unavailability.ts';
 
 const WINDOWS_SHOWN = 3;
-/** So many times as long is worth lines of its own. */
+/**
+ * Write unavailability is listed separately if it exceeds the overall unavailability by this
+ * factor.
+ */
 const MUCH = 1.1;
 
-/** What clients measured: totals, a table with a row per f, and when the store was unavailable. */
+/** Formats the client statistics: totals, latencies per function, and periods of unavailability. */
 export function describeStatistics(statistics: RunStatisticsSnapshot): string[] {
   const { operations, okPerSecond, unavailabilityWindows, staleness = [] } = statistics;
   const { all, mutations } = unavailabilityWindows;
@@ -23,7 +26,7 @@ export function describeStatistics(statistics: RunStatisticsSnapshot): string[] 
     ...latencyTable(statistics),
     ...(errors === undefined ? [] : [`errors  ${errors}`]),
     ...describeUnavailability('unavailable', all),
-    // Where only operations that change the object were refused, the first lines do not show it.
+    // The overall figures hide a period in which only writes failed.
     ...(mutations === null || mutations.longest.durationNs <= MUCH * all.longest.durationNs
       ? []
       : describeUnavailability('  mutations', mutations)),
@@ -34,7 +37,10 @@ export function describeStatistics(statistics: RunStatisticsSnapshot): string[] 
   ];
 }
 
-/** Latencies of ok operations; with faults a second table with those in each phase: 80 columns hold one. */
+/**
+ * Formats the latencies of successful operations. Phases get a second table, because both would
+ * exceed 80 columns.
+ */
 function latencyTable(statistics: RunStatisticsSnapshot): string[] {
   const phases = statistics.faultStretches.length === 0 ? [] : PHASES;
   const rows = statistics.functions.map((of) => [
@@ -55,7 +61,7 @@ function latencyTable(statistics: RunStatisticsSnapshot): string[] {
   ];
 }
 
-/** The first column to the left, the others to the right; nothing without rows. */
+/** Formats an indented table with right-aligned numbers; empty without rows. */
 function aligned(header: readonly string[], rows: readonly (readonly string[])[]): string[] {
   const widths = header.map((name, i) =>
     Math.max(name.length, ...rows.map((row) => row[i]?.length ?? 0)),
@@ -86,18 +92,18 @@ function latenciesIn(
 
 function describeUnavailability(name: string, seen: UnavailabilitySnapshot): string[] {
   const { longest, thresholdNs, count, totalNs, windows } = seen;
-  const most = `${name}  ${formatDuration(longest.durationNs)} at most, from ${formatInstant(longest.startNs)}`;
+  const most = `${name}  longest ${formatDuration(longest.durationNs)}, from ${formatInstant(longest.startNs)}`;
   if (count === 0) return [most];
-  const stretches = `${count} stretch${count === 1 ? '' : 'es'} of ${formatDuration(thresholdNs)} or more`;
+  const stretches = `${plural(count, 'period')} of ${formatDuration(thresholdNs)} or more`;
   return [
-    `${most}; ${stretches}, ${formatDuration(totalNs)} in all`,
+    `${most}; ${stretches}, ${formatDuration(totalNs)} in total`,
     ...windows.slice(0, WINDOWS_SHOWN).map(describeWindow),
   ];
 }
 
 function describeWindow({ startNs, endNs, durationNs, fault }: UnavailabilityWindow): string {
   const when = `  ${formatDuration(durationNs)}  ${formatInstant(startNs)} to ${formatInstant(endNs)}`;
-  if (fault === null) return `${when}, no fault near`;
+  if (fault === null) return `${when}, no fault nearby`;
   const name = `fault ${fault.fault + 1}, ${fault.name}`;
   return `${when}, ${fault.when === 'during' ? 'in' : 'after'} ${name}`;
 }

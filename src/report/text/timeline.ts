@@ -2,18 +2,18 @@ import { printable, shortened } from '../markdown.ts';
 import { labelOf, timelineOf, type Bar, type Timeline } from '../failure/timeline.ts';
 import type { ReportedFailure } from '../../results/verdict.ts';
 
-/** Columns between two events where nothing needs more. */
+/** The minimum number of columns between two events. */
 const GAP = 3;
-/** Of documents. */
+/** The maximum timeline width in Markdown documents. */
 const WIDTH_MAX = 118;
 const LABEL_MAX = 28;
-/** Operations that a terminal shows. */
+/** The maximum number of operations in a terminal timeline. */
 const DRAWN_MAX = 12;
 
 /**
- * A timeline of characters: `|write 1|` for an operation from its invocation to its completion,
- * `(write 1)` for one whose result the proof does not need, and `|write 1 ~~~>` for one that never
- * completed. Where it would be wider than it may be, bars have numbers.
+ * Draws a timeline as text: `|write 1|` for a completed operation, `(write 1)` if the proof does
+ * not need its result, and `|write 1 ~~~>` if it never completed. Numbers replace labels that do
+ * not fit.
  */
 export function timelineText(timeline: Timeline, widthMax: number = WIDTH_MAX): readonly string[] {
   return withLabels(timeline, widthMax) ?? withNumbers(timeline);
@@ -30,9 +30,10 @@ function withNumbers(timeline: Timeline): readonly string[] {
 }
 
 /**
- * The timeline of a counterexample for a terminal, with what its numbers stand for where it has some.
+ * Draws the timeline of a counterexample for a terminal, with a legend if numbers replace the
+ * labels.
  *
- * @returns nothing where it has too many operations to be seen at once
+ * @returns no lines if there are too few or too many operations
  */
 export function drawnFailure(
   { counterexample, couldNotPlace }: ReportedFailure,
@@ -78,7 +79,7 @@ function drawn({ lanes, instants }: Timeline, label: (bar: Bar) => string): read
   });
 }
 
-/** The column of each event: its bar has room for its label. */
+/** Returns the column of each event, so that every bar fits its label. */
 function columnsOf({ lanes, instants }: Timeline, label: (bar: Bar) => string): readonly number[] {
   const endingAt = new Map(lanes.flatMap(({ bars }) => bars).map((bar) => [bar.end, bar]));
   const columns: number[] = [];

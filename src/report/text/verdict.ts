@@ -15,28 +15,25 @@ import {
 } from '../../results/verdict.ts';
 import { isolationText } from '../isolation/text.ts';
 
-/** One screen holds the evidence for one key and a line for each of these others. */
+/** The output fits one screen: the evidence for one key, and one line each for this many others. */
 const KEYS_MAX = 8;
 const SENTENCE_MAX = 100;
 const CONCURRENT_MAX = 8;
 const COUNTEREXAMPLE_MAX = 12;
 const STALE_READS_MAX = 3;
 
-/**
- * Draws the operations of a counterexample as lines of text. No lines when a drawing would not
- * help.
- */
+/** Draws a counterexample as lines of text, or returns no lines if a drawing would not help. */
 export type Drawing = (failure: ReportedFailure) => readonly string[];
 
 export interface ExplainOptions {
   readonly draw?: Drawing;
-  /** Sentences on how the history was read, and on flags that would change the verdict. */
+  /** Notes on how the history was read, and hints about flags that would change the verdict. */
   readonly remarks?: readonly string[];
-  /** What became of the elements of queues and sets. */
+  /** The summary of the elements of a queue or set. */
   readonly elements?: QueueElements | SetElements | undefined;
 }
 
-/** Writes the verdict for people: one screen of plain text that ends with a newline. */
+/** Formats a verdict as about one screen of plain text that ends with a newline. */
 export function explain(verdict: JudgeVerdict, options: ExplainOptions = {}): string {
   if (verdict.transactions !== undefined) return isolationText(verdict.transactions, verdict);
   const { draw = () => [], remarks = [], elements } = options;
@@ -45,10 +42,10 @@ export function explain(verdict: JudgeVerdict, options: ExplainOptions = {}): st
   if (elements !== undefined) lines.push(...explainElements(elements));
   const { total, worst } = verdict.stale;
   const [first, ...others] = failuresInOrder(verdict);
-  // When the only stale read is the operation that failed, the text on its key says everything.
+  // If the only stale read is the failing operation, the evidence for its key already covers it.
   const isTold = total === 1 && worst?.read.id === first?.couldNotPlace.id;
   if (worst !== null && !isTold) {
-    lines.push('', total === 1 ? 'the stale read:' : `the worst of ${total} stale reads:`);
+    lines.push('', total === 1 ? 'stale read:' : `stalest of ${total} stale reads:`);
     lines.push(
       worst.sentence,
       ...worst.duringFaults.map((fault) => explainFault(fault, worst.read, first?.instantForm)),
@@ -57,7 +54,7 @@ export function explain(verdict: JudgeVerdict, options: ExplainOptions = {}): st
   if (first !== undefined) lines.push('', ...explainFailure(first, draw));
   if (others.length > 0) {
     const shownKeys = others.slice(0, KEYS_MAX);
-    lines.push('', 'other keys that failed:', ...keyTable(shownKeys));
+    lines.push('', 'other failed keys:', ...keyTable(shownKeys));
     const more = verdict.keys.invalid - 1 - shownKeys.length;
     if (more > 0) lines.push(`  … and ${more} more`);
   }
@@ -66,36 +63,34 @@ export function explain(verdict: JudgeVerdict, options: ExplainOptions = {}): st
   return `${lines.map(onOneLine).join('\n')}\n`;
 }
 
-function counted(count: number, one: string, several: string): string {
-  return `${count} ${count === 1 ? one : several}`;
-}
+
 
 function counts(verdict: JudgeVerdict): string {
   const { keys } = verdict;
   const parts = [
     `model ${verdict.model}`,
-    `${counted(verdict.completed, 'operation', 'operations')} completed, ` +
+    `${plural(verdict.completed, 'operation')} completed, ` +
       `${verdict.crashed} with unknown outcome`,
-    `${counted(keys.total, 'key', 'keys')}: ${keys.valid} valid, ` +
+    `${plural(keys.total, 'key')}: ${keys.valid} valid, ` +
       `${keys.invalid} invalid, ${keys.unknown} unknown`,
     `decided in ${formatDuration(verdict.elapsedNs)}`,
   ];
   if (verdict.evidenceNs >= SECOND) {
-    parts.push(`${formatDuration(verdict.evidenceNs)} of that to explain it`);
+    parts.push(`including ${formatDuration(verdict.evidenceNs)} for the explanation`);
   }
   const engines = Object.entries(verdict.engines);
   if (engines.length > 0) {
     const all = engines.map(([name, count]) => (engines.length > 1 ? `${name} (${count})` : name));
-    parts.push(`by ${all.join(', ')}`);
+    parts.push(`engine ${all.join(', ')}`);
   }
   const unverified = keys.valid - verdict.witnessesVerified;
-  if (unverified > 0) parts.push(`${counted(unverified, 'witness', 'witnesses')} not replayed`);
-  if (verdict.torn) parts.push('the last line was torn');
+  if (unverified > 0) parts.push(`${plural(unverified, 'witness', 'witnesses')} not replayed`);
+  if (verdict.torn) parts.push('the last line was truncated');
   return `  ${parts.join(' · ')}`;
 }
 
 /**
- * Explains one failed key: the operation that fits nowhere, those concurrent with it, stale reads
+ * Explains one failed key: the counterexample, the operation that cannot be linearized, stale reads
  * and faults.
  */
 export function explainFailure(
@@ -108,29 +103,29 @@ export function explainFailure(
     failure.sentence,
     ...(drawing.length === 0 ? [] : ['', ...drawing.map((each) => `  ${each}`), '']),
     ...explainCounterexample(failure),
-    `  could not be placed: ${describeOperation(couldNotPlace, form)}`,
+    `  cannot be linearized: ${describeOperation(couldNotPlace, form)}`,
   ];
   if (!stuck.isExact) {
-    lines.push('    (the budget ended before the first such operation was known for certain)');
+    lines.push('    (the budget ran out, so an earlier operation may already fail)');
   }
   if (stuck.note !== null) lines.push(`    ${stuck.note}`);
   if (stuck.placed > 0) {
     const rejected = stuck.rejection === null ? '' : `: ${stuck.rejection}`;
-    const before = counted(stuck.placed, 'operation', 'operations');
-    lines.push(`    after a legal order of ${before} before it${rejected}`);
+    const before = plural(stuck.placed, 'operation');
+    lines.push(`    after a valid linearization of ${before}${rejected}`);
   }
   if (stuck.states.length > 1) {
-    lines.push(`    other orders end with ${stuck.states.slice(1).map(shown).join(', ')}`);
+    lines.push(`    other linearizations end in state ${stuck.states.slice(1).map(shown).join(', ')}`);
   }
   const last = stuck.lastPlaced.slice(-3);
   if (last.length > 0)
     lines.push(
-      '  that order ends with:',
+      '  that linearization ends with:',
       ...last.map((each) => `    ${describeOperation(each, form)}`),
     );
-  if (stuck.concurrent.length > 0) lines.push('  concurrent with it:');
+  if (stuck.concurrent.length > 0) lines.push('  concurrent operations:');
   for (const { operation, isPlaced, rejection } of stuck.concurrent.slice(0, CONCURRENT_MAX)) {
-    const why = isPlaced ? ' [placed before]' : rejection === null ? '' : ` [${rejection}]`;
+    const why = isPlaced ? ' [linearized earlier]' : rejection === null ? '' : ` [${rejection}]`;
     lines.push(`    ${describeOperation(operation, form)}${why}`);
   }
   const hidden = stuck.concurrent.length - CONCURRENT_MAX;
@@ -156,27 +151,24 @@ function explainCounterexample({
     -COUNTEREXAMPLE_MAX,
   );
   const lines = shownParts.map((part) => {
-    if (part.isOwn) return `    ${part.description} [what came before, summed up]`;
+    if (part.isOwn) return `    ${part.description} [summary of the earlier history]`;
     const text = `    ${describeOperation(part, form)}`;
-    if (!part.isWeak) return part.id === couldNotPlace.id ? `${text} [fits nowhere]` : text;
+    if (!part.isWeak) return part.id === couldNotPlace.id ? `${text} [cannot be linearized]` : text;
     return part.outcome === 'ok'
-      ? `${text} [the proof does not need its result]`
-      : `${text} [at any time after, or never]`;
+      ? `${text} [result not needed for the proof]`
+      : `${text} [may take effect at any later time, or never]`;
   });
   const hidden = operations.length - shownParts.length;
   const count = proof.length;
   return [
-    ...(before === null ? [] : [`  all that happened before had left ${before}; then`]),
-    count === 1
-      ? '  it fits no order, whatever happened to all others:'
-      : `  no order of these ${count} is legal, whatever happened to all others` +
-        `${isMinimal ? '; were the outcome of any one unknown, one would be' : ''}:`,
+    ...(before === null ? [] : [`  the earlier history left ${before}`]),
+    `  ${isMinimal ? 'Minimal counterexample' : 'Counterexample'} (${plural(count, 'operation')}):`,
     ...lines,
     ...(hidden > 0 ? [`    … and ${hidden} more`] : []),
   ];
 }
 
-/** One line for each key: where it failed, and how. */
+/** Formats one line per key with the line and the explanation of its violation. */
 function keyTable(failures: readonly ReportedFailure[]): readonly string[] {
   const names = failures.map(({ key }) => key ?? '(no key)');
   const width = Math.max(...names.map((name) => name.length));
@@ -196,7 +188,7 @@ function explainStale(failure: ReportedFailure): readonly string[] {
     const by = describeOperation(stale.overwrittenBy, failure.instantForm);
     return `    ${describeOperation(stale.read, failure.instantForm)}: overwritten by ${by}${late}`;
   });
-  return [`  stale reads of this key, by proof: ${failure.staleReadsTotal}`, ...shownReads];
+  return [`  proven stale reads of this key: ${failure.staleReadsTotal}`, ...shownReads];
 }
 
 function explainFault(
@@ -204,7 +196,7 @@ function explainFault(
   { node, servedBy }: ReportedOperation,
   form: InstantForm | undefined,
 ): string {
-  const text = `  fault in force: ${describeFaultInForce(fault, form)}`;
+  const text = `  active fault: ${describeFaultInForce(fault, form)}`;
   const server = servedBy ?? node;
   if (server === null || !fault.victims.includes(server)) return text;
   return servedBy === null ? `${text}; it was sent to ${server}` : `${text}; ${server} served it`;
@@ -214,12 +206,12 @@ const WHY: Readonly<Record<UndecidedReason, string>> = {
   time: 'the time budget ran out',
   memory: 'the memory budget ran out',
   interrupted: 'interrupted',
-  engine: 'the engine that was asked for cannot decide such a history',
-  clocks: 'not linearizable if clocks agree, but they may have been apart',
-  witness: 'the order that was found does not replay: a bug in Gong',
+  engine: 'the selected engine does not support this history',
+  clocks: 'not linearizable with exact clocks, but within the clock error',
+  witness: 'the linearization failed its replay, which is a bug in Gong',
 };
 
-/** At most so many keys are named for each reason. */
+/** The maximum number of keys listed per reason. */
 const UNKNOWN_MAX = 5;
 
 function explainUnknown(verdict: JudgeVerdict): readonly string[] {

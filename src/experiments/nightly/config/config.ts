@@ -1,40 +1,47 @@
-/** What `gong.config.ts`, or `gong.config.json`, says. */
+/** The contents of `gong.config.ts` or `gong.config.json`. */
 export interface GongConfig {
-  /** By name. `gong nightly` runs the one called `nightly`, or the only one. */
+  /** The suites by name. By default, `gong nightly` runs the suite `nightly`, or the only suite. */
   readonly suites: Readonly<Record<string, SuiteConfig>>;
 }
 
-/** Runs that belong together: every target with every workload, fault and setting that it can do. */
+/** A test suite: every supported combination of its targets, workloads, faults and settings. */
 export interface SuiteConfig {
-  /** Names that `--target` takes, with options of their own where they need some. Default: `raft`. */
+  /** Values of `--target`, optionally with their own options. Default: `raft`. */
   readonly targets?: readonly (string | SuiteTarget)[] | undefined;
-  /** Names of `--workload`. Default: what suits each target. */
+  /** Values of `--workload`. Default: each target's default workload. */
   readonly workloads?: readonly string[] | undefined;
-  /** Words of `--nemesis`, such as `kill` or `partition,pause`. Default: what each target can bear. */
+  /**
+   * Values of `--nemesis`, such as `kill` or `partition,pause`. Default: common faults that each
+   * target supports.
+   */
   readonly nemeses?: readonly string[] | undefined;
-  /** Sets of tunables, as `--set` takes them; `{}` leaves all as they are. Default: only that. */
+  /**
+   * Groups of `--set` settings to test. `{}` keeps the default settings, and is the only group by
+   * default.
+   */
   readonly settings?: readonly Readonly<Record<string, string | number>>[] | undefined;
-  /** Options of `gong run` for every run. */
+  /** The options of `gong run` for every run. */
   readonly options?: RunOptions | undefined;
-  /** How long a night takes: `2h`. */
+  /** The time budget of a nightly run, such as `2h`. */
   readonly budget?: string | undefined;
   /**
-   * Simulated time that a night spends on the target `raft`: `10h`; false: none. An hour takes minutes. Default: five times the budget.
+   * The simulated time to spend on the target `raft`, such as `10h`, or false for none. A simulated
+   * hour takes minutes. Default: five times the budget.
    */
   readonly simulated?: string | false | undefined;
 }
 
 export interface SuiteTarget {
   readonly target: string;
-  /** What reports call it; needed where one target stands there twice. */
+  /** The target's name in reports. It is required if a suite lists the same target twice. */
   readonly name?: string | undefined;
-  /** Options of `gong run` for its runs, before those of the suite. */
+  /** The options of `gong run` for this target. They override those of the suite. */
   readonly options?: RunOptions | undefined;
-  /** In place of the suite's. */
+  /** The settings for this target. They replace those of the suite. */
   readonly settings?: readonly Readonly<Record<string, string | number>>[] | undefined;
 }
 
-/** Options of `gong run` by their names there, in camel case: `--read-mode` is `readMode`. */
+/** The options of `gong run`, with camel-case names: `--read-mode` is `readMode`. */
 export interface RunOptions {
   readonly cluster?: string | undefined;
   readonly endpoints?: string | undefined;
@@ -56,7 +63,7 @@ export interface RunOptions {
   readonly readFrom?: string | undefined;
   readonly threshold?: readonly string[] | undefined;
   readonly budget?: string | undefined;
-  /** File of known failures. */
+  /** The path of a file of known failures. */
   readonly expect?: string | undefined;
   readonly maxDisk?: string | undefined;
 }

@@ -1,6 +1,6 @@
 import type { GongConfig } from './config.ts';
 
-/** Gives back what it is given: editors complete and check it on the way. */
+/** Returns its argument unchanged. It gives editors the type for completion and checking. */
 export function defineConfig(config: GongConfig): GongConfig {
   return config;
 }

@@ -1,6 +1,6 @@
 /**
- * What `gong.config.ts` imports: `import { defineConfig } from 'gong/config'`. When gong loads such a file this
- * name is known wherever the file lies.
+ * The entry point `gong/config`. Gong resolves this import itself, so a configuration file can be
+ * anywhere.
  */
 export type { GongConfig, RunOptions, SuiteConfig, SuiteTarget } from './config.ts';
 export { defineConfig } from './define.ts';

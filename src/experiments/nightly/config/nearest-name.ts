@@ -1,4 +1,7 @@
-/** Of the known names the one that somebody may have meant: at most two letters differ, or one in a short name. */
+/**
+ * Returns the known name that a typo most likely means: within edit distance 2, or 1 for a short
+ * name.
+ */
 export function nearestName(name: string, known: readonly string[]): string | undefined {
   const most = name.length > 4 ? 2 : 1;
   const [nearest] = known
@@ -8,7 +11,7 @@ export function nearestName(name: string, known: readonly string[]): string | un
   return nearest?.word;
 }
 
-/** Letters to change, add or take away (Levenshtein). */
+/** Returns the Levenshtein distance. */
 function distance(a: string, b: string): number {
   let row = Array.from({ length: b.length + 1 }, (_, i) => i);
   for (const [i, letter] of a.split('').entries()) {

@@ -1,8 +1,9 @@
 /**
- * The line in which a name of a configuration stands, as far as its text tells: a file may also compute what it says.
+ * Finds the line of a property in the text of a configuration file.
  *
- * @param at - names from the outside in; numbers count places in lists
- * @returns from 1; undefined when the names do not stand there
+ * @param at - the property path; array indexes are skipped
+ * @returns the line, from 1; undefined if the text lacks the names, for example because they are
+ *   computed
  */
 export function lineOf(text: string, at: readonly PropertyKey[]): number | undefined {
   let from = 0;

@@ -19,8 +19,8 @@ function write(name: string, text: string | Buffer): string {
 
 const SUITE = { suites: { nightly: { targets: ['raft'], options: { nodes: 3 } } } };
 
-describe('a configuration', () => {
-  test('is read from TypeScript, and from JSON as Windows saves it', async () => {
+describe('a configuration file', () => {
+  test('is read from TypeScript, and from JSON with a byte-order mark and CRLF', async () => {
     const typed = `import { defineConfig } from 'gong/config';\nexport default defineConfig(${JSON.stringify(SUITE)});`;
     expect((await readConfig(write('a.ts', typed)))?.config).toEqual(SUITE);
     const saved = `\uFEFF${JSON.stringify(SUITE, null, 2).replaceAll('\n', '\r\n')}`;
@@ -31,23 +31,23 @@ describe('a configuration', () => {
     [
       'an unknown name',
       '{\n"suites": {\n"n": {\n"targts": []}}}',
-      /line 4,/,
+      /line 4$/,
       'did you mean targets?',
     ],
     [
       'an unknown option',
       '{"suites":{"n":{\n"targets":[{"target":"a",\n"options":{"node":3}}]}}}',
-      /line 3,/,
-      'suites.n.targets.0.options.node is not known; did you mean nodes?',
+      /line 3$/,
+      'suites.n.targets.0.options.node; did you mean nodes?',
     ],
     [
-      'a value of another kind',
+      'a value of the wrong type',
       '{"suites":{"n":{\n"workloads":"kv"}}}',
-      /line 2,/,
+      /line 2$/,
       'suites.n.workloads: ',
     ],
-    ['nothing of what it is for', '[]', /is not what Gong understands/, ''],
-  ])('with %s is refused, with its place', async (_, text, what, why) => {
+    ['an array at the top level', '[]', /b\.json$/, ''],
+  ])('with %s is rejected with the location of the error', async (_, text, what, why) => {
     await expect(readConfig(write('b.json', text))).rejects.toMatchObject({
       code: 'GONG-E381',
       message: expect.stringMatching(what),
@@ -56,11 +56,11 @@ describe('a configuration', () => {
   });
 
   test.each([
-    ['is not there', 'nowhere.json', undefined],
-    ['is no JSON', 'c.json', '{'],
+    ['does not exist', 'nowhere.json', undefined],
+    ['is not valid JSON', 'c.json', '{'],
     ['exports nothing', 'c.ts', 'const a = 1;\nexport { a };'],
     ['throws', 'd.ts', 'throw new Error("no");'],
-  ])('that %s is refused', async (_, name, text) => {
+  ])('that %s is rejected', async (_, name, text) => {
     const file = text === undefined ? path.join(folder, name) : write(name, text);
     await expect(readConfig(file)).rejects.toMatchObject({ code: 'GONG-E380' });
   });

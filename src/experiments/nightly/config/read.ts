@@ -12,7 +12,7 @@ import { lineOf } from './place.ts';
 const KIT_URL = new URL('./kit.ts', import.meta.url).href;
 const PROVIDED: ReadonlyMap<string, string> = new Map([['gong/config', KIT_URL]]);
 
-/** In order of precedence. */
+/** The configuration file names, in order of precedence. */
 const FILES = ['ts', 'mts', 'js', 'mjs', 'json'].map((extension) => `gong.config.${extension}`);
 
 export interface ReadConfig {
@@ -21,10 +21,10 @@ export interface ReadConfig {
 }
 
 /**
- * Reads `gong.config.ts` or one of its other forms.
+ * Reads and validates the configuration file.
  *
- * @param named - the file that `--config` names; undefined: the one in this directory, if there is one
- * @throws UserError (`usage`): GONG-E380 it cannot be loaded, GONG-E381 something in it is wrong
+ * @param named - the value of `--config`; by default the file in the working directory, if any
+ * @throws UserError (`usage`) GONG-E380 if the file cannot be loaded, GONG-E381 if it is invalid
  */
 export async function readConfig(named?: string): Promise<ReadConfig | undefined> {
   const [file, ...ignored] = named === undefined ? findConfigs() : [named];
@@ -43,13 +43,16 @@ export async function readConfig(named?: string): Promise<ReadConfig | undefined
   throw new UserError({
     kind: 'usage',
     code: 'GONG-E381',
-    what: `${file}${place} is not what Gong understands`,
+    what: `invalid configuration in ${file}${place}`,
     why,
-    fix: 'correct it; docs/nightly.md lists what may stand there',
+    fix: 'correct the file; docs/nightly.md lists the valid properties',
   });
 }
 
-/** The configuration files in the working directory, in order of precedence: names in lower case come first. */
+/**
+ * Returns the configuration files in the working directory, in order of precedence. Lower-case
+ * names come first.
+ */
 export function findConfigs(): readonly string[] {
   const names = globSync('gong.config.*').toSorted();
   const spellings = FILES.flatMap((known) => names.filter((name) => name.toLowerCase() === known));
@@ -64,15 +67,15 @@ async function loaded(
     if (file.toLowerCase().endsWith('.json')) return { exported: JSON.parse(text), text };
     const module = await loadModule(path.resolve(file), PROVIDED);
     const exported = module['default'] ?? module['config'];
-    if (exported === undefined) throw new Error('it exports nothing by default');
+    if (exported === undefined) throw new Error('it has no default export and no export named config');
     return { exported, text };
   } catch (cause) {
     throw new UserError({
       kind: 'usage',
       code: 'GONG-E380',
-      what: `${file} cannot be read`,
+      what: `cannot load ${file}`,
       why: cause instanceof Error ? (cause.message.split('\n')[0] ?? '') : String(cause),
-      fix: 'correct the file; docs/nightly.md begins with one that works',
+      fix: 'correct the file; docs/nightly.md starts with a working example',
       cause,
     });
   }
@@ -82,9 +85,9 @@ function describeIssue(
   issue: z.core.$ZodIssue | undefined,
   text: string,
 ): { readonly place: string; readonly why: string } {
-  if (issue === undefined) return { place: '', why: 'it has another form' };
+  if (issue === undefined) return { place: '', why: 'it does not match the schema' };
   const unknown = issue.code === 'unrecognized_keys' ? issue.keys[0] : undefined;
-  // Of several forms the last one is the object, whose own error says more.
+  // The last member of each union is the object form, whose error is the most specific.
   const inner = issue.code === 'invalid_union' ? issue.errors.at(-1)?.[0] : undefined;
   if (inner !== undefined) {
     return describeIssue({ ...inner, path: [...issue.path, ...inner.path] }, text);
@@ -92,9 +95,9 @@ function describeIssue(
   const at = unknown === undefined ? issue.path : [...issue.path, unknown];
   const line = lineOf(text, at);
   const where = at.map(String).join('.');
-  const place = line === undefined ? '' : `, line ${line},`;
+  const place = line === undefined ? '' : `, line ${line}`;
   if (unknown === undefined) return { place, why: `${where}: ${issue.message}` };
   const meant = nearestName(unknown, NAMES);
   const hint = meant === undefined ? '' : `; did you mean ${meant}?`;
-  return { place, why: `${where} is not known${hint}` };
+  return { place, why: `unknown property ${where}${hint}` };
 }

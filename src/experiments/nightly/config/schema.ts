@@ -51,12 +51,12 @@ const suite = z.strictObject({
   simulated: z.union([z.literal(false), word]).optional(),
 });
 
-/** Unknown names are refused: a mistyped one would otherwise have no effect. */
+/** Unknown properties are rejected, because a typo would otherwise be ignored silently. */
 export const CONFIG: z.ZodType<GongConfig> = z.strictObject({
   suites: z.record(word, suite),
 });
 
-/** What may stand in each place, to suggest from. */
+/** All valid property names, for suggestions after a typo. */
 export const NAMES: readonly string[] = [
   'suites',
   ...Object.keys(suite.shape),
