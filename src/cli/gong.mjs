@@ -31,7 +31,9 @@ if (pinned !== undefined && (major < OLDEST_MAJOR || canStart(pinned))) {
 } else {
   const name = `node-${process.platform}-${process.arch}`;
   process.stderr.write(
-    `GONG-E001  Node ${process.versions.node} is too old\n  why   the optional dependency ` + `${name}, which provides Node ${PINNED_MAJOR}, is not installed\n  fix   reinstall Gong ` + `without --omit=optional, or use Node ${OLDEST_MAJOR} or newer\n`,
+    `GONG-E001  Node ${process.versions.node} is too old\n  why   the optional dependency ` +
+      `${name}, which provides Node ${PINNED_MAJOR}, is not installed\n  fix   reinstall Gong ` +
+      `without --omit=optional, or use Node ${OLDEST_MAJOR} or newer\n`,
   );
   process.exit(USAGE);
 }
@@ -41,8 +43,13 @@ function cannotLoad(error) {
   const isUnbuilt = !isClone && !existsSync(program);
   process.stderr.write(
     isUnbuilt
-      ? 'GONG-E002  this installation of Gong was never built\n  why   a package from a git URL ' + "is built by an install script, and install scripts were disabled\n  fix   allow Gong's " + 'install script, or install the tarball that npm pack creates in a clone\n'
-      : `GONG-E070  Gong failed to load: ${error.message}\n  why   one of Gong's files is ` + 'missing or corrupt\n  fix   ' + `${isClone ? "run npm ci in Gong's directory" : 'reinstall Gong'}; if that does not ` + 'help, please report a bug\n',
+      ? 'GONG-E002  this installation of Gong was never built\n  why   a package from a git URL ' +
+          "is built by an install script, and install scripts were disabled\n  fix   allow Gong's " +
+          'install script, or install the tarball that npm pack creates in a clone\n'
+      : `GONG-E070  Gong failed to load: ${error.message}\n  why   one of Gong's files is ` +
+          'missing or corrupt\n  fix   ' +
+          `${isClone ? "run npm ci in Gong's directory" : 'reinstall Gong'}; if that does not ` +
+          'help, please report a bug\n',
   );
   process.exit(isUnbuilt ? USAGE : BUG);
 }
@@ -80,7 +87,12 @@ function findPinned() {
 
 /** @param {string} runtime */
 async function runPinned(runtime) {
-  const args = [...process.execArgv, ...v8FlagsFor(process.argv[2]), entryPoint, ...process.argv.slice(2)];
+  const args = [
+    ...process.execArgv,
+    ...v8FlagsFor(process.argv[2]),
+    entryPoint,
+    ...process.argv.slice(2),
+  ];
   // Newer Node versions can replace the process with execve, which avoids a waiting parent. A
   // failed execve aborts the process, so the executable is checked first.
   if (typeof process.execve === 'function' && canStart(runtime)) {

@@ -61,9 +61,7 @@ test('the image table shows the tag, id, size and contents of each image', () =>
       { ...tools, name: 'raft', tag: null, id: null, sizeBytes: null },
     ],
   }).split('\n');
-  expect(lines[1]).toMatch(
-    /^tools +gong\/tools:5d41402abc4b +abababababab +11 MiB +fault tools$/,
-  );
+  expect(lines[1]).toMatch(/^tools +gong\/tools:5d41402abc4b +abababababab +11 MiB +fault tools$/);
   expect(lines[2]).toMatch(/^raft +not built +fault tools$/);
 });
 

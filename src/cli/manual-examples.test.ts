@@ -159,9 +159,12 @@ async function problemsOf(page: string): Promise<readonly string[]> {
   return problems;
 }
 
-test.each(manualPages())('every command in %s works and prints the documented output', async (page) => {
-  expect(await problemsOf(page)).toEqual([]);
-});
+test.each(manualPages())(
+  'every command in %s works and prints the documented output',
+  async (page) => {
+    expect(await problemsOf(page)).toEqual([]);
+  },
+);
 
 test('no two manual pages show different files with the same name', () => {
   expect(new Set(shown.map(({ file }) => file)).size).toBe(shown.length);

@@ -106,7 +106,12 @@ describe('gong run --schedule', () => {
     ['with --nemesis', kill, ['--nemesis', 'kill'], 'GONG-E121'],
     ['with an invalid time', { ...kill, at: 'soon' }, [], 'GONG-E122'],
     ['with an unknown fault kind', { ...kill, kind: 'flood' }, [], 'GONG-E123'],
-    ['with a fault that the cluster does not support', kill, ['--endpoints', 'http://h:1,http://h:2'], 'GONG-E124'],
+    [
+      'with a fault that the cluster does not support',
+      kill,
+      ['--endpoints', 'http://h:1,http://h:2'],
+      'GONG-E124',
+    ],
     ['with an unknown node', kill, ['--nodes', '1'], 'GONG-E125'],
     ['that is longer than the run', kill, ['--duration', '6s'], 'GONG-E126'],
   ])('a schedule %s is a usage error with a reason and a fix', (_, fault, args, code) => {

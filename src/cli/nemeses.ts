@@ -123,7 +123,8 @@ export function describeShapes(kinds: readonly Nemesis[], clusters: Clusters): s
               ]),
             ]),
             '',
-            `gong run --nemesis ${kind} picks shapes at random; --nemesis ` + `${kind}:${shapes[0]?.shape} selects one.`,
+            `gong run --nemesis ${kind} picks shapes at random; --nemesis ` +
+              `${kind}:${shapes[0]?.shape} selects one.`,
           ]),
       '',
     ])

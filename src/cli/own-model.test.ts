@@ -65,20 +65,10 @@ function withBalance(name: string, code: string): string {
 }
 
 test.each([
-  [
-    'throws',
-    'throw new Error("no idea")',
-    /account\.csv:5: .*wrong/,
-    /no idea.*balance/,
-  ],
+  ['throws', 'throw new Error("no idea")', /account\.csv:5: .*wrong/, /no idea.*balance/],
   ['loops', 'for (;;);', /account\.csv, event 7: /, /0\.3 s/],
   ['exits', 'process.exit(0)', /account\.csv, event 7: /, /thread/],
-  [
-    'returns-nothing',
-    'return',
-    /account\.csv:5: .*wrong/,
-    /undefined.*array/,
-  ],
+  ['returns-nothing', 'return', /account\.csv:5: .*wrong/, /undefined.*array/],
 ])(
   'a custom model that %s gives an error with the offending operation instead of a verdict',
   async (name, code, what, why) => {
@@ -94,12 +84,7 @@ test.each([
 
 test.each([
   ['nothing.mjs', 'export {}', 'GONG-E266', /export/],
-  [
-    'part.mjs',
-    'export const model = { name: "a" }',
-    'GONG-E266',
-    /functions.*initial.*step/,
-  ],
+  ['part.mjs', 'export const model = { name: "a" }', 'GONG-E266', /functions.*initial.*step/],
   [
     'misspelt.mjs',
     'export const model = { name: "a", functions: ["f"], initial: 0, step() {}, isReadonly() {} }',

@@ -101,7 +101,8 @@ function targetsText({ targets }: TargetsJson): string {
     name,
     readModes.join(', '),
     [versions].flat().join(', '),
-    program ?? (canBeFetched ? `not installed: npx gong target fetch ${name}` : withoutProgram(name)),
+    program ??
+      (canBeFetched ? `not installed: npx gong target fetch ${name}` : withoutProgram(name)),
   ]);
   return `${formatTable([['TARGET', 'READ MODES', 'UPGRADES', 'PROGRAM'], ...rows]).join('\n')}\n`;
 }

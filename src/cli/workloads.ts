@@ -79,7 +79,8 @@ export function describeInFull(some: readonly Workload[]): string {
       return [
         `${name}: ${about}`,
         `  detects    ${finds}`,
-        `  targets    ${targetsFor(workload).join(', ')}, or a custom target that implements ` + 'these functions:',
+        `  targets    ${targetsFor(workload).join(', ')}, or a custom target that implements ` +
+          'these functions:',
         `  functions  ${functions.join(', ')}${inSessions === true ? ', in sessions' : ''}`,
         `  model      ${model} (gong check ${workload.isolationBy === 'dependencies' ? '--isolation' : '--model'})`,
         '',

@@ -1,3 +1,4 @@
+import { plural } from '../lib/text.ts';
 import { describeEarlyEnd } from './text/early-end.ts';
 import { crashesOf, describeExit, hasCrashed } from './exit-of-node.ts';
 import { describeFaultsInForce } from './text/faults.ts';

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { basename } from 'node:path';
+import { errorMessage } from '../lib/text.ts';
 import { UserError } from '../lib/user-error.ts';
 import type { RunPaths } from '../results/paths.ts';
 import type { LoadReport } from '../analysis/statistics/load.ts';

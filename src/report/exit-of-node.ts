@@ -40,7 +40,8 @@ export function crashesOf(exits: readonly NodeExit[]): {
 } {
   const crashed = exits.filter(hasCrashed);
   const told = crashed.slice(0, NAMED_MAX).map((exit, i): CrashText => {
-    const hint = exit.signal === 'SIGKILL' ? ' (not sent by Gong; the system may be out of memory)' : '';
+    const hint =
+      exit.signal === 'SIGKILL' ? ' (not sent by Gong; the system may be out of memory)' : '';
     const { node, lastLines = [] } = exit;
     const sentence = `${describeExit(exit)}${hint}`;
     const areTold = i < TOLD_MAX && exit.isLoggedOnly !== true;

@@ -34,9 +34,7 @@ test('a failed key has its own test case with explanation, operation, node and f
   const xml = junitXml(await recordOf({ isStale: true }));
   expect(await objections(xml)).toEqual([]);
   const failure = /<testcase name="key k1"[\s\S]*?<\/testcase>/.exec(xml)?.[0] ?? '';
-  expect(failure).toMatch(
-    /message="read of key k1 .*n1/,
-  );
+  expect(failure).toMatch(/message="read of key k1 .*n1/);
   expect(failure).toContain('operation: read of k1 → 1, line 6 of history.jsonl');
   expect(failure).toContain('node: n1');
   expect(failure).toContain('fault: during partition:leader-minority of n1, 2.000 s to 8.000 s');
@@ -74,9 +72,7 @@ test('a node crash is a JUnit failure with its last log lines, unless a fault ex
   const xml = junitXml({ ...record, exits });
   expect(await objections(xml)).toEqual([]);
   expect(count(xml, /<(failure|error)\b/g)).toBe(1);
-  expect(xml).toMatch(
-    /<failure message="node n3 [^"]* exit 2" type="node-crashed">[^<]*panic/,
-  );
+  expect(xml).toMatch(/<failure message="node n3 [^"]* exit 2" type="node-crashed">[^<]*panic/);
 });
 
 test('a run with very many keys gives a bounded number of test cases that count each key once', async () => {

@@ -1,3 +1,4 @@
+import { plural } from '../lib/text.ts';
 import { NODE_CRASHED } from '../results/cluster-log.ts';
 
 import { countAnomaly, describeAnomaly } from './text/anomalies.ts';

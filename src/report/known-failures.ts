@@ -1,3 +1,4 @@
+import { plural } from '../lib/text.ts';
 import { assertNever } from '../lib/assert.ts';
 import type {
   AppliedExpectation,

@@ -9,6 +9,7 @@ export function opsCsvNote(historyBytes: number | undefined): string | undefined
   if (historyBytes === undefined || historyBytes <= OPS_CSV_HISTORY_BYTES_MAX) return undefined;
   const mib = (bytes: number): string => `${Math.round(bytes / 1024 ** 2)} MiB`;
   return (
-    `ops.csv was skipped because the history (${mib(historyBytes)}) exceeds ` + `${mib(OPS_CSV_HISTORY_BYTES_MAX)}; run gong report DIR to write it`
+    `ops.csv was skipped because the history (${mib(historyBytes)}) exceeds ` +
+    `${mib(OPS_CSV_HISTORY_BYTES_MAX)}; run gong report DIR to write it`
   );
 }

@@ -49,9 +49,7 @@ test.each(['ok', 'info', undefined] as const)(
     expect(verdict.failures[0]?.counterexample?.operations[0]?.isWeak).toBe(true);
     expect((await readRunRecord(run.paths.root)).verdict).toEqual(verdict);
     expect(explain(verdict)).toContain(
-      writeEnds === 'ok'
-        ? 'line 1 [result not needed for the proof]'
-        : 'line 1 [may take effect',
+      writeEnds === 'ok' ? 'line 1 [result not needed for the proof]' : 'line 1 [may take effect',
     );
   },
 );

@@ -1,3 +1,4 @@
+import { plural } from '../lib/text.ts';
 import { formatDuration, formatInstant } from '../lib/duration.ts';
 import type { StalenessReport } from '../analysis/staleness/report.ts';
 import { summarizeErrors } from '../analysis/statistics/operation-counts.ts';
@@ -86,7 +87,9 @@ function headline(record: RunRecord): readonly string[] {
   if (verdict !== undefined && verdict.transactions === undefined) {
     const { keys, completed, crashed, model } = verdict;
     lines.push(
-      `Model ${plain(model)}: ${completed} operations completed, ${crashed} with unknown ` + `outcome; ${plural(keys.total, 'key')}: ${keys.valid} valid, ${keys.invalid} invalid, ` + `${keys.unknown} unknown.`,
+      `Model ${plain(model)}: ${completed} operations completed, ${crashed} with unknown ` +
+        `outcome; ${plural(keys.total, 'key')}: ${keys.valid} valid, ${keys.invalid} invalid, ` +
+        `${keys.unknown} unknown.`,
     );
   }
   return lines;
@@ -192,7 +195,10 @@ function measured({ statistics, load }: RunRecord): readonly string[] {
       statistics.rows.slice(0, ROWS_MAX).map(latencyCells),
     ),
     '',
-    `${operations.ok} ok, ${operations.fail} fail, ${operations.info} info; ` + `${Math.round(okPerSecond)} ok/s. Longest unavailability: ` + `${formatDuration(unavailability.durationNs)}, from ` + `${formatInstant(unavailability.startNs)}.`,
+    `${operations.ok} ok, ${operations.fail} fail, ${operations.info} info; ` +
+      `${Math.round(okPerSecond)} ok/s. Longest unavailability: ` +
+      `${formatDuration(unavailability.durationNs)}, from ` +
+      `${formatInstant(unavailability.startNs)}.`,
     ...(errors === undefined ? [] : [`Errors: ${plain(errors)}.`]),
     ...describeLoad(load),
   ];
@@ -228,7 +234,15 @@ function staleReads(report: StalenessReport): readonly string[] {
   const title = ['## Stale reads', '', `${plain(headline)}.`];
   if (rows.length === 0 || !hasAnomalies(report)) return title;
   const said = [...sentences, ...worst].map((line) => `- ${plain(line)}`);
-  return [...title, '', ...table(header, rows), '', ...said, '', 'All stale reads are listed in `stale.csv`.'];
+  return [
+    ...title,
+    '',
+    ...table(header, rows),
+    '',
+    ...said,
+    '',
+    'All stale reads are listed in `stale.csv`.',
+  ];
 }
 
 /** Formats the staleness that the workload itself recorded. */

@@ -1,5 +1,6 @@
 // Most checks read a small file, and loading modules can take longer than the check. This module
 // therefore imports rarely needed code on demand.
+import { errorMessage } from '../../lib/text.ts';
 import type { EngineName } from '../../../checker/index.ts';
 import { findHistory } from '../../analysis/histories/find-history.ts';
 import type { AnalysisRequest } from '../../analysis/judge/analysis.ts';

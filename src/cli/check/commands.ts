@@ -41,9 +41,7 @@ export function addHistoryCommands(
   addConvert(program, names, setExit);
   program
     .command('explain-format')
-    .description(
-      'describe the supported history formats and the operations of each model',
-    )
+    .description('describe the supported history formats and the operations of each model')
     .argument('[model]', 'show only this model, such as queue')
     .option('--json', 'print the result as JSON')
     .action(async (model: string | undefined, flags: ExplainFormatFlags) => {
@@ -62,25 +60,38 @@ function addCheck(
     .description('check recorded histories or run directories for consistency violations')
     .argument(
       '<files...>',
-      'history files (optionally compressed), run directories or archives; runs.zip:PATH ' + 'selects one history in an archive; - reads standard input',
+      'history files (optionally compressed), run directories or archives; runs.zip:PATH ' +
+        'selects one history in an archive; - reads standard input',
     )
     .option(
       '--model <name>',
       `model to check against: ${names?.models ?? ''}, list-append, rw-register, or ./your-own.ts`,
     )
-    .option('--expect <file>', 'file of known failures that do not count as violations (run directories only)')
-    .option('--budget <time,size>', 'time and memory limit for reading and checking each file', '60s,2GiB')
+    .option(
+      '--expect <file>',
+      'file of known failures that do not count as violations (run directories only)',
+    )
+    .option(
+      '--budget <time,size>',
+      'time and memory limit for reading and checking each file',
+      '60s,2GiB',
+    )
     .option('--engine <name>', `checking algorithm: ${names?.engines ?? ''}`, 'auto')
     .option(
       '--explain-budget <time>',
       'time limit for minimizing the counterexample of each violation',
       '5s',
     )
-    .option('--verify', 'replay the linearization of each valid key to verify it (the default)', true)
+    .option(
+      '--verify',
+      'replay the linearization of each valid key to verify it (the default)',
+      true,
+    )
     .option('--no-verify', 'do not replay linearizations')
     .option(
       '--isolation <level>',
-      'isolation level that list or register transactions must satisfy, such as ' + 'snapshot-isolation (default: strict-serializable)',
+      'isolation level that list or register transactions must satisfy, such as ' +
+        'snapshot-isolation (default: strict-serializable)',
     )
     .option('--merge', 'merge all files into one history, ordered by timestamp')
     .option(
@@ -113,10 +124,14 @@ function addConvert(
   const convert = program
     .command('convert')
     .description('convert histories to another format')
-    .argument('<files...>', 'any input that gong check accepts, such as history.edn; - reads standard input')
+    .argument(
+      '<files...>',
+      'any input that gong check accepts, such as history.edn; - reads standard input',
+    )
     .option(
       '--output <path>',
-      'output file, or output directory (an existing one, or a new name ending in /) for ' + 'several histories (default: standard output)',
+      'output file, or output directory (an existing one, or a new name ending in /) for ' +
+        'several histories (default: standard output)',
     )
     .option(
       '--to <format>',
@@ -140,13 +155,15 @@ export function addReading(command: Command, names: HistoryNames | undefined): C
     .addOption(
       new Option(
         '--nil <meaning>',
-        'meaning of a read that returns nil: the key is absent, or the result is unknown ' + '(default: the convention of the format)',
+        'meaning of a read that returns nil: the key is absent, or the result is unknown ' +
+          '(default: the convention of the format)',
       ).choices(['absent', 'unknown']),
     )
     .addOption(
       new Option(
         '--initial <value>',
-        'initial state of the objects, as JSON or unknown; x=0 sets one key (default: the ' + 'initial state of the model)',
+        'initial state of the objects, as JSON or unknown; x=0 sets one key (default: the ' +
+          'initial state of the model)',
       ).argParser((value, before: readonly string[] | undefined) => [...(before ?? []), value]),
     )
     .addOption(
@@ -157,10 +174,14 @@ export function addReading(command: Command, names: HistoryNames | undefined): C
     )
     .option(
       '--independent',
-      'values are [key value] pairs, as in jepsen.independent (default: true if reads are ' + 'invoked with [key nil])',
+      'values are [key value] pairs, as in jepsen.independent (default: true if reads are ' +
+        'invoked with [key nil])',
     )
     .option('--no-independent', 'treat pairs as values of a single object')
-    .option('--mapping <file>', "JSON file that maps the input's field and function names to Gong's")
+    .option(
+      '--mapping <file>',
+      "JSON file that maps the input's field and function names to Gong's",
+    )
     .addOption(
       new Option(
         '--time-unit <unit>',
@@ -174,10 +195,7 @@ export function addReading(command: Command, names: HistoryNames | undefined): C
       ]),
     )
     .addOption(
-      new Option('--decimal <sign>', 'decimal separator in numbers').choices([
-        'point',
-        'comma',
-      ]),
+      new Option('--decimal <sign>', 'decimal separator in numbers').choices(['point', 'comma']),
     )
     .addOption(
       new Option(

@@ -22,14 +22,17 @@ async function eventsOf(file: string, mapping: string): Promise<readonly History
   return all;
 }
 
-test.each(MAPPINGS)('the example mapping of gong explain-format reads its example entry: $what', async (shown) => {
-  const mapping = fileOf('mapping.json', JSON.stringify(shown.mapping));
-  const [first] = await eventsOf(fileOf('history', `${shown.entry}\n`), mapping);
-  expect(first).toMatchObject({
-    type: 'invoke',
-    f: expect.stringMatching(/^(?:get|put|write|cas)$/),
-  });
-});
+test.each(MAPPINGS)(
+  'the example mapping of gong explain-format reads its example entry: $what',
+  async (shown) => {
+    const mapping = fileOf('mapping.json', JSON.stringify(shown.mapping));
+    const [first] = await eventsOf(fileOf('history', `${shown.entry}\n`), mapping);
+    expect(first).toMatchObject({
+      type: 'invoke',
+      f: expect.stringMatching(/^(?:get|put|write|cas)$/),
+    });
+  },
+);
 
 test('a mapping file may start with a byte-order mark', async () => {
   const mapping = fileOf('marked.json', '\uFEFF{"functions": {"SET": "put"}}');

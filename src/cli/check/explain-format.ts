@@ -95,9 +95,12 @@ function describeFormats(): readonly string[] {
     'The format is detected from the start of the file; --format overrides it. Files may be compressed with',
     'gzip or zstd, stored in a zip or tar archive, and encoded as UTF-8 or UTF-16.',
     '',
-    'An operation has a process (a client with one request at a time), a function f and a ' + 'value. It is recorded',
-    'as two ordered events: type invoke, then ok (it took effect), fail (it certainly did ' + 'not) or info (unknown',
-    'outcome, also assumed if the second event is missing). Alternatively, it is one entry ' + 'with a start and an',
+    'An operation has a process (a client with one request at a time), a function f and a ' +
+      'value. It is recorded',
+    'as two ordered events: type invoke, then ok (it took effect), fail (it certainly did ' +
+      'not) or info (unknown',
+    'outcome, also assumed if the second event is missing). Alternatively, it is one entry ' +
+      'with a start and an',
     'end time, and entries may be in any order. The field key selects one of several objects.',
     '',
     'If a file uses other names, map them with --mapping FILE. For example:',

@@ -39,7 +39,10 @@ export function parseMapping(file: string, text: string): Mapping {
       else if (TABLES.some((table) => table === name)) mapping[name] = tableOf(name, value);
       else {
         const known = [...TABLES, 'timeUnit'].join(', ');
-        throw new Misplaced(member.loc.start, `unknown property "${name}"; a mapping may contain ${known}`);
+        throw new Misplaced(
+          member.loc.start,
+          `unknown property "${name}"; a mapping may contain ${known}`,
+        );
       }
     }
     return mapping;

@@ -4,7 +4,10 @@ import type { JudgeVerdict } from '../../results/verdict.ts';
 
 const STOPPED: Readonly<Record<Exhaustion, readonly [why: string, fix: string]>> = {
   interrupted: ['the check was interrupted', 'let the check run longer'],
-  time: ['the time limit of --budget was reached', 'raise the time limit, for example --budget 10m,2GiB'],
+  time: [
+    'the time limit of --budget was reached',
+    'raise the time limit, for example --budget 10m,2GiB',
+  ],
   memory: [
     'the history exceeds the memory limit of --budget',
     'raise the memory limit, for example --budget 60s,8GiB',
@@ -21,7 +24,8 @@ export function provedNothing(
   { operations, failed }: Pick<JudgeVerdict, 'operations' | 'failed'>,
 ): string {
   return (
-    `GONG-E107  ${file} proves nothing\n  why   none of its ${operations + failed} operations ` + 'succeeded\n  fix   pass a history that contains successful operations\n'
+    `GONG-E107  ${file} proves nothing\n  why   none of its ${operations + failed} operations ` +
+    'succeeded\n  fix   pass a history that contains successful operations\n'
   );
 }
 
@@ -36,7 +40,9 @@ export function noTotal(): Error {
 
 export function nilDecides(file: string): string {
   return (
-    `GONG-E414  ${file} violates strict serializability only through reads of nil\n  why   ` + 'Gong follows Elle, where nil means that the key was absent; in Knossos it means an ' + 'unknown result\n  fix   if the history was recorded for Knossos, pass --nil unknown\n'
+    `GONG-E414  ${file} violates strict serializability only through reads of nil\n  why   ` +
+    'Gong follows Elle, where nil means that the key was absent; in Knossos it means an ' +
+    'unknown result\n  fix   if the history was recorded for Knossos, pass --nil unknown\n'
   );
 }
 

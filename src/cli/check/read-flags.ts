@@ -1,3 +1,4 @@
+import { errorMessage } from '../../lib/text.ts';
 import type { DateOrder, EventOrder, FormatName, Json, TimeUnit } from '../../../checker/index.ts';
 import type { FirstState, FirstStates, Reading } from '../../analysis/histories/read.ts';
 import { usageError } from '../../lib/failure-message.ts';

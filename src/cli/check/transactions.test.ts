@@ -94,11 +94,14 @@ test.each([
   { name: 'a repeated value', texts: ['wx1', 'wx1', 'rx1'], args: [] },
   { name: '0 for nil', texts: ['rx0', 'wx1'], args: [] },
   { name: 'initial values', texts: ['rx5', 'wx1'], args: ['--initial', 'unknown'] },
-])('register transactions with $name are checked for linearizability as one object', ({ texts, args }) => {
-  const { code, out } = gong(['-', ...args], linesOf(shortly(texts), 'registers'));
-  expect(out).toContain('LINEARIZABLE');
-  expect(code).toBe(0);
-});
+])(
+  'register transactions with $name are checked for linearizability as one object',
+  ({ texts, args }) => {
+    const { code, out } = gong(['-', ...args], linesOf(shortly(texts), 'registers'));
+    expect(out).toContain('LINEARIZABLE');
+    expect(code).toBe(0);
+  },
+);
 
 test('concatenated logs are checked in timestamp order', () => {
   const times = [30, 40, 10, 20];

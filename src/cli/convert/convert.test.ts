@@ -67,13 +67,16 @@ test.each([
   ['test.jepsen', 'JEPSEN\0\0\0\u0001', 'GONG-E108', /binary/],
   ['noise', 'nothing that anybody knows', 'GONG-E108', /format/],
   ['cut.gz', gzipSync(STALE).subarray(0, -6), 'GONG-E101', /cut\.gz/],
-])('the invalid input %s is rejected and the existing output file is unchanged', async (name, text, code, what) => {
-  writeFileSync(output, 'as it was');
-  const file = fileOf(name, text);
-  const refused = expect(convertVerb([file], { output, nil: 'unknown' })).rejects;
-  await refused.toMatchObject({ code, message: expect.stringMatching(what) });
-  expect(readFileSync(output, 'utf8')).toBe('as it was');
-});
+])(
+  'the invalid input %s is rejected and the existing output file is unchanged',
+  async (name, text, code, what) => {
+    writeFileSync(output, 'as it was');
+    const file = fileOf(name, text);
+    const refused = expect(convertVerb([file], { output, nil: 'unknown' })).rejects;
+    await refused.toMatchObject({ code, message: expect.stringMatching(what) });
+    expect(readFileSync(output, 'utf8')).toBe('as it was');
+  },
+);
 
 test('convert rejects a missing file and an invalid --initial value', async () => {
   const gone = convertVerb([join(directory, 'gone')], { output, nil: 'unknown' });

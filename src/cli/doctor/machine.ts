@@ -3,6 +3,7 @@ import { accessSync, constants, existsSync, readFileSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
 import { availableParallelism, loadavg, tmpdir } from 'node:os';
 import path from 'node:path';
+import { errorMessage } from '../../lib/text.ts';
 import { claimPorts, portCount } from '../../clusters/local/ports.ts';
 import type { DiskFacts, EtcdFacts, MachineFacts } from './facts.ts';
 

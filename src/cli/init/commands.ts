@@ -9,7 +9,10 @@ export function addInit(program: Command, setExit: (code: ExitCode) => void): vo
     .option('--address <url>', 'URL of the store (default: http://127.0.0.1:8080)')
     .option('--read <request>', "request that reads a key: 'GET /kv/{key}'")
     .option('--write <request>', "request that writes a key: 'PUT /kv/{key} {value}'")
-    .option('--start <command>', "command that starts the store: './my-store --port {port} --data {data}'")
+    .option(
+      '--start <command>',
+      "command that starts the store: './my-store --port {port} --data {data}'",
+    )
     .option('--ci <service>', 'also write a CI workflow: github, gitlab', 'none')
     .option('--yes', 'accept the defaults without prompting')
     .option('--no-check', 'skip the first test run')

@@ -102,7 +102,10 @@ export async function initVerb(flags: InitFlags): Promise<ExitCode> {
 
 function formatKeptConfig(file: string, { target, name, options, workloads }: FirstSuite): string {
   const suite = JSON.stringify({ targets: [{ target, name, options }], workloads });
-  return `kept ${file} (already exists)\nwarning: no suite was added. To test this store, add a ` + `suite like this to ${file}:\n  ${suite}\n`;
+  return (
+    `kept ${file} (already exists)\nwarning: no suite was added. To test this store, add a ` +
+    `suite like this to ${file}:\n  ${suite}\n`
+  );
 }
 
 interface Answers extends Record<keyof typeof USUAL, string> {

@@ -1,4 +1,5 @@
 import path from 'node:path';
+import { errorMessage, plural } from '../../lib/text.ts';
 import { type Cell, ofShard } from './cells.ts';
 import { NightLog, type NightMark } from './night-log.ts';
 import { exitCodeOf, failureMessage } from '../../lib/failure-message.ts';
@@ -66,7 +67,8 @@ export async function conductNight(options: NightOptions): Promise<SavedNight> {
     signal: signals.signal,
     say,
   });
-  if (resumed !== undefined) say(`resuming ${mark.night} after ${plural(night.runs.length, 'run')}\n`);
+  if (resumed !== undefined)
+    say(`resuming ${mark.night} after ${plural(night.runs.length, 'run')}\n`);
   if (night.superseded.size > 0) {
     say('a target or its settings changed, so its earlier passed runs no longer count\n');
   }
@@ -81,7 +83,9 @@ export async function conductNight(options: NightOptions): Promise<SavedNight> {
     combinations: suite.cells.map(({ id }) => id),
     leftOut: suite.leftOut,
     problems: [
-      ...(ended === undefined ? [] : [infrastructureReason(`the nightly run stopped early: ${ended}`)]),
+      ...(ended === undefined
+        ? []
+        : [infrastructureReason(`the nightly run stopped early: ${ended}`)]),
       ...interruption(signalExit),
     ],
     repeats,

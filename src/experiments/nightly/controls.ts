@@ -20,7 +20,9 @@ export function whyBlind(tonight: Caught, earlier: Caught): string | undefined {
   }
   if (!isSignificantlyFewer(tonight, earlier)) return undefined;
   return (
-    `only ${tonight.found} of ${tonight.planted} planted bugs were detected, compared with ` + `${earlier.found} of ${earlier.planted} in earlier nightly runs; the tests have become ` + 'less sensitive'
+    `only ${tonight.found} of ${tonight.planted} planted bugs were detected, compared with ` +
+    `${earlier.found} of ${earlier.planted} in earlier nightly runs; the tests have become ` +
+    'less sensitive'
   );
 }
 

@@ -1,3 +1,4 @@
+import { plural } from '../../lib/text.ts';
 import { meaningOfExit } from '../../report/index.ts';
 import { printable, shortened } from '../../report/markdown.ts';
 import type { NightResult } from './result.ts';
@@ -64,7 +65,8 @@ export function digestOf(result: NightResult): string {
   const more = findings.length - FINDINGS_TOLD;
   const link = jobPage();
   return [
-    `Gong: ${findings.length === 0 ? 'nothing found' : plural(findings.length, 'finding')} in ` + `${quote(night)}`,
+    `Gong: ${findings.length === 0 ? 'nothing found' : plural(findings.length, 'finding')} in ` +
+      `${quote(night)}`,
     `${plural(runs, 'run')}; exit ${exit}, ${meaningOfExit(exit)}`,
     describePower(result),
     ...findings
@@ -93,5 +95,3 @@ function quote(text: string): string {
   const plain = printable(shortened(text, LENGTH_MAX));
   return `\`${plain.replaceAll('<', '‹').replaceAll('>', '›').replaceAll('`', "'")}\``;
 }
-
-

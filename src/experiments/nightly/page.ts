@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import path from 'node:path';
+import { plural } from '../../lib/text.ts';
 import type { NightLog, PastRun } from './night-log.ts';
 import { meaningOfExit } from '../../report/index.ts';
 import { html, Html } from '../../report/html/html.ts';
@@ -34,7 +35,10 @@ export function nightPage(result: NightResult, log: NightLog, folder: string): s
         ${styleElement()}
       </head>
       <body>
-        <h1>${title}: ${findings.length === 0 ? 'nothing found' : `${plural(findings.length, 'finding')}`}</h1>
+        <h1>
+          ${title}:
+          ${findings.length === 0 ? 'nothing found' : `${plural(findings.length, 'finding')}`}
+        </h1>
         <p>Exit ${exit}, ${meaningOfExit(exit)}. ${describePower(result)}</p>
         ${outcomeHtml(result)} ${findings.map((finding) => findingPart(finding, folder))}
         ${list('Crashes in self-test runs', describeCrashes(result))} ${list('Not run', problems)}

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
+import { errorMessage } from '../../lib/text.ts';
 import type { UserError } from '../../lib/user-error.ts';
 import { type NightMark, type PastRun, readLogLines } from './night-log.ts';
 import { EXIT, exitOfProcess } from '../../lib/exit-codes.ts';
@@ -51,7 +52,10 @@ export function readShard(source: NightSource & { readonly night: string }): Sha
   } else if (begin !== undefined && isNightName(night)) {
     result = rebuild(begin, runs);
   } else {
-    throw noNight(folder, typeof stored === 'string' ? stored : 'its name is not that of a nightly run');
+    throw noNight(
+      folder,
+      typeof stored === 'string' ? stored : 'its name is not that of a nightly run',
+    );
   }
   const closed = new Set([
     ...lines.flatMap((line) => (line.type === 'merged' ? line.shards : [])),

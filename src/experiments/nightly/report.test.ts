@@ -66,7 +66,8 @@ test('the summary of a passed nightly run states its detection rate of planted b
   const text = nightMarkdown(GREEN);
   expect(text).toContain('# nightly, 2026-12-21: nothing found');
   expect(text).toContain(
-    'Passed. Self-tests detected 11 of 12 planted bugs; over all nightly runs 108 of 112 ' + '(detection rate 91 to 99 %, 95 % confidence interval).',
+    'Passed. Self-tests detected 11 of 12 planted bugs; over all nightly runs 108 of 112 ' +
+      '(detection rate 91 to 99 %, 95 % confidence interval).',
   );
   expect(nightMarkdown({ ...GREEN, exit: 5, blind: 'none of 3 was found' })).toContain(
     'This nightly run proved nothing: none of 3 was found.',
@@ -108,7 +109,10 @@ test('the summary lists each finding with the command that reproduces it', () =>
   expect(text).not.toMatch(/(?<!\\)<b>/);
 });
 
-test.each([['passed', GREEN], ['failed', RED]])(
+test.each([
+  ['passed', GREEN],
+  ['failed', RED],
+])(
   'the JUnit file of a %s nightly run is valid under the Ant and Jenkins schemas',
   async (_, night) => {
     const xml = nightJunit(night);

@@ -61,7 +61,10 @@ export async function readSuite(
     throw usageError({
       code: 'GONG-E382',
       what: `unknown suite ${name}`,
-      why: names.length === 0 ? 'the configuration defines no suites' : `available suites: ${names.join(', ')}`,
+      why:
+        names.length === 0
+          ? 'the configuration defines no suites'
+          : `available suites: ${names.join(', ')}`,
       fix: `pass one of them, for example gong nightly ${names[0] ?? 'NAME'}`,
     });
   }
@@ -81,11 +84,14 @@ export async function readSuite(
       code: 'GONG-E385',
       what: `a budget of ${formatDuration(budgetNs)} is too short for the suite ${name}`,
       why: `its shortest run takes ${least} s, including startup and checking`,
-      fix: `pass --budget ${Math.ceil((least * RUNS_AT_LEAST) / 60)}m to fit several runs, or set ` + 'a shorter duration',
+      fix:
+        `pass --budget ${Math.ceil((least * RUNS_AT_LEAST) / 60)}m to fit several runs, or set ` +
+        'a shorter duration',
     });
   }
   if (cells.length > 0) {
-    if (isSimulatedInVain(suite)) leftOut.push('simulated runs: only the target raft can be simulated');
+    if (isSimulatedInVain(suite))
+      leftOut.push('simulated runs: only the target raft can be simulated');
     const amountS = simulatedS(suite, budgetNs);
     const simulations = simulatedCells(suite, amountS, [...simulated.keys()]).map((cell) => ({
       ...cell,

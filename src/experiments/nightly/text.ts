@@ -1,3 +1,4 @@
+import { plural } from '../../lib/text.ts';
 import { CONTROL_SEEDS } from './simulated.ts';
 import { meaningOfExit } from '../../report/index.ts';
 import { fenced, plain } from '../../report/markdown.ts';
@@ -32,7 +33,8 @@ function headline(result: NightResult): readonly string[] {
   return [
     `# ${plain(`${suite}, ${startedAt.slice(0, 10)}`)}: ${found}`,
     '',
-    `${plural(runs, 'run')} covering ${ran} of ${plural(all.length, 'combination')} in ` + `${minutes(seconds)}; exit ${exit}, ${meaningOfExit(exit)}.`,
+    `${plural(runs, 'run')} covering ${ran} of ${plural(all.length, 'combination')} in ` +
+      `${minutes(seconds)}; exit ${exit}, ${meaningOfExit(exit)}.`,
     '',
     ...outcomeMarkdown(result),
     describePower(result),
@@ -153,8 +155,6 @@ function cells({ cells: all }: NightResult): readonly string[] {
   const head = ['| combination | runs | worst exit | last run |', '| --- | ---: | --- | --- |'];
   return ['## Combinations', '', ...head, ...rows];
 }
-
-
 
 function minutes(seconds: number): string {
   return seconds < 120 ? `${seconds} s` : `${Math.round(seconds / 60)} min`;

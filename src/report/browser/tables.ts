@@ -56,7 +56,10 @@ export function settings({ settings: all }: PageData): HTMLElement | undefined {
     'Settings',
     others.length === 0
       ? h('p', {}, 'All settings have their default values.')
-      : tableOf({ header: ['setting', 'value', 'default'], rows: rows(others) }, 'Changed settings'),
+      : tableOf(
+          { header: ['setting', 'value', 'default'], rows: rows(others) },
+          'Changed settings',
+        ),
     h(
       'details',
       {},

@@ -69,7 +69,9 @@ class Sight {
   below({ node, begin, end }: PageOperation): string {
     const inForce = this.#faults
       .filter((fault) => fault.begin < (end ?? Infinity) && (fault.end ?? Infinity) > begin)
-      .map(({ shortName, victims }) => `${shortName}${victims.includes(node) ? ' (affected)' : ''}`);
+      .map(
+        ({ shortName, victims }) => `${shortName}${victims.includes(node) ? ' (affected)' : ''}`,
+      );
     return [node, ...inForce.slice(0, 2)].join(' · ');
   }
 

@@ -183,6 +183,8 @@ function detailsOf(operation: PageOperation): readonly Node[] {
   const unneeded = isWeak ? '; the proof does not need its result' : '';
   const said = `${client} on ${node}${from}${to}${took}${ended}${unneeded}`;
   const where =
-    line > 0 ? h('a', { href: `#line-${line}` }, `line ${line} of history.jsonl`) : 'synthetic operation';
+    line > 0
+      ? h('a', { href: `#line-${line}` }, `line ${line} of history.jsonl`)
+      : 'synthetic operation';
   return [h('strong', {}, text), document.createTextNode(`, ${said}, `), h('span', {}, where)];
 }

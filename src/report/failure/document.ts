@@ -1,3 +1,4 @@
+import { plural } from '../../lib/text.ts';
 import { beginOf, endOf, instantsText, timelineOf } from './timeline.ts';
 import { describeFaultInForce } from '../text/faults.ts';
 import { describeOperation, processOf } from '../../results/operation-text.ts';
@@ -67,7 +68,8 @@ function counts(verdict: JudgeVerdict): readonly string[] {
   const { keys, stale } = verdict;
   const failed = `${keys.invalid} of ${plural(keys.total, 'key')}`;
   const lines = [
-    `Model ${plain(verdict.model)}: ${failed} failed; ${verdict.completed} operations ` + `completed, ${verdict.crashed} with unknown outcome.`,
+    `Model ${plain(verdict.model)}: ${failed} failed; ${verdict.completed} operations ` +
+      `completed, ${verdict.crashed} with unknown outcome.`,
   ];
   if (stale.worst !== null) {
     const what = stale.total === 1 ? 'Stale read' : `Stalest of ${stale.total} stale reads`;
@@ -158,11 +160,10 @@ function meaning(
       ? `${weak - crashed} more completed, but the proof does not need the result (white, or in parentheses).`
       : undefined,
     crashed > 0
-      ? `${crashed} more with unknown outcome (dashed) may take effect once at any time after ` + 'the invocation, or never.'
+      ? `${crashed} more with unknown outcome (dashed) may take effect once at any time after ` +
+        'the invocation, or never.'
       : undefined,
-    own
-      ? 'The grey operation is synthetic: it summarizes the earlier history.'
-      : undefined,
+    own ? 'The grey operation is synthetic: it summarizes the earlier history.' : undefined,
     drawn < operations.length
       ? drawn === strong
         ? 'Only the operations that the proof needs are shown.'
@@ -215,7 +216,8 @@ function nodeOf({ node, servedBy }: ReportedOperation): string {
 function place({ couldNotPlace, stuck, instantForm }: ReportedFailure): readonly string[] {
   const where = stuck.isExact
     ? 'The history is linearizable up to this operation, which cannot be linearized:'
-    : 'The history is not linearizable at this operation. The budget ran out, so an earlier ' + 'operation may already fail:';
+    : 'The history is not linearizable at this operation. The budget ran out, so an earlier ' +
+      'operation may already fail:';
   const lines = [where, '', `- ${plain(describeOperation(couldNotPlace, instantForm))}`];
   if (stuck.note !== null) lines.push(`- ${plain(stuck.note)}`);
   if (stuck.placed > 0) {

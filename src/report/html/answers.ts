@@ -52,7 +52,9 @@ export function answersOf(
   if (manifest !== undefined) {
     answers.push({
       question: 'How do I reproduce it?',
-      answer: ['This command repeats the fault plan and the operations. Timing differs from run to run.'],
+      answer: [
+        'This command repeats the fault plan and the operations. Timing differs from run to run.',
+      ],
       command: commandOf(manifest),
       more: { text: 'other commands', href: '#again' },
     });
@@ -67,7 +69,11 @@ function lostWrite(
 ): Answer {
   const more = { text: 'show in the timeline', href: `#line-${operation.line}` };
   if (stale === undefined) {
-    return { question: 'Which operation cannot be linearized?', answer: [sentence, `${where(operation)}.`], more };
+    return {
+      question: 'Which operation cannot be linearized?',
+      answer: [sentence, `${where(operation)}.`],
+      more,
+    };
   }
   const { read, overwrittenBy: write, staleByNs } = stale;
   const late = staleByNs === null ? '' : `, ${formatDuration(staleByNs)} later`;
@@ -93,7 +99,8 @@ function servers(first: Culprit, all: readonly Culprit[]): readonly string[] {
   const { servedBy, node } = first.operation;
   const answer =
     servedBy !== null
-      ? `${servedBy} served ` + `it${node === null || node === servedBy ? '' : `; the request was sent to ${node}`}.`
+      ? `${servedBy} served ` +
+        `it${node === null || node === servedBy ? '' : `; the request was sent to ${node}`}.`
       : node === null
         ? 'The history does not record the node.'
         : `The request was sent to ${node}; the response does not name the node that served it.`;
@@ -121,7 +128,9 @@ function withoutFault(
   const calm = all.filter(({ faults }) => faults.length === 0).length;
   const of = all.length < keys.invalid ? `the ${all.length} listed` : `${all.length}`;
   if (calm === 0) {
-    return [`Not in this run: all of ${of} failed keys failed during a fault. To test without faults:`];
+    return [
+      `Not in this run: all of ${of} failed keys failed during a fault. To test without faults:`,
+    ];
   }
   return [`Yes: ${calm} of ${of} failed keys failed while no fault was active. To confirm:`];
 }

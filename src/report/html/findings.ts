@@ -1,3 +1,4 @@
+import { plural } from '../../lib/text.ts';
 import type { Finding } from '../browser/data.ts';
 import { crashesOf, describeExit, hasCrashed } from '../exit-of-node.ts';
 import { reportExpectations } from '../known-failures.ts';

@@ -1,3 +1,4 @@
+import { plural } from '../../lib/text.ts';
 import type { Command, PageData, Table, Tone } from '../browser/data.ts';
 import { formatDuration, formatInstant } from '../../lib/duration.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
@@ -98,7 +99,10 @@ function factsOf({ manifest, verdict, statistics }: RunRecord): readonly string[
   if (statistics !== undefined) {
     const { operations, okPerSecond, unavailability } = statistics;
     facts.push(
-      `${operations.ok} ok, ${operations.fail} failed, ${operations.info} with unknown ` + `outcome; ${Math.round(okPerSecond)} ok/s; longest unavailability ` + `${formatDuration(unavailability.durationNs)}, from ` + `${formatInstant(unavailability.startNs)}`,
+      `${operations.ok} ok, ${operations.fail} failed, ${operations.info} with unknown ` +
+        `outcome; ${Math.round(okPerSecond)} ok/s; longest unavailability ` +
+        `${formatDuration(unavailability.durationNs)}, from ` +
+        `${formatInstant(unavailability.startNs)}`,
     );
   }
   if (verdict !== undefined && verdict.stale.total > 0) {
@@ -127,7 +131,8 @@ function tablesOf({ statistics }: RunRecord, hasAges: boolean): readonly Table[]
   const phases = PHASES.map((phase) => `${phase}: p50, p99 (count)`);
   const { steady, fault, recovery } = statistics.phaseNs;
   const note =
-    `Time per phase: ${formatDuration(steady)} steady, ${formatDuration(fault)} fault, ` + `${formatDuration(recovery)} recovery. Latency is measured from the scheduled start.`;
+    `Time per phase: ${formatDuration(steady)} steady, ${formatDuration(fault)} fault, ` +
+    `${formatDuration(recovery)} recovery. Latency is measured from the scheduled start.`;
   const stale = describeStaleness(hasAges ? (statistics.staleness ?? []) : []).map((table) => ({
     title: 'Stale reads',
     header: table.header,
@@ -147,7 +152,8 @@ function commandsOf({ manifest, historyBytes, faults }: RunRecord): readonly Com
     if (faults.length > 0) {
       const { argv, seed } = withoutFaults(manifest);
       const same = { argv: [...argv.slice(0, -2), '--schedule', 'DIR'], seed };
-      const about = 'with the same faults on the same nodes at the same times; DIR is this directory';
+      const about =
+        'with the same faults on the same nodes at the same times; DIR is this directory';
       commands.push({ about, command: commandOf(same) });
       commands.push({ about: 'without faults', command: commandOf(withoutFaults(manifest)) });
     }

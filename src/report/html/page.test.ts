@@ -86,7 +86,9 @@ describe.runIf(await present('chromium'))('report.html in a browser', () => {
     expect(answers).toEqual([
       expect.stringMatching(/^write of k1 2, by process 0 on n2, line 4, acknowledged at 3\.100 s/),
       expect.stringMatching(/^n1 served it/),
-      expect.stringMatching(/^partition:leader-minority of n1, 2\.000 s to 8\.000 s; n1 was affected/),
+      expect.stringMatching(
+        /^partition:leader-minority of n1, 2\.000 s to 8\.000 s; n1 was affected/,
+      ),
       expect.stringMatching(/^Not in this run(.|\n)*--nemesis none/),
       expect.stringMatching(/--nemesis partition:leader-minority --seed 7/),
     ]);

@@ -1,3 +1,4 @@
+import { plural } from '../../lib/text.ts';
 import type { HistoryEvent, Json } from '../../../checker/index.ts';
 import type { PageOperation, Violation } from '../browser/data.ts';
 import { formatDuration } from '../../lib/duration.ts';
@@ -80,7 +81,8 @@ export class ViolationContext {
     const value = told(JSON.stringify(worst.newerValue), 80);
     return this.#foundAgain === undefined
       ? `No operation that started after its acknowledgement found ${value}.`
-      : 'The write was not lost for good: an operation that started after its acknowledgement ' + `found ${value}, line ${this.#foundAgain}.`;
+      : 'The write was not lost for good: an operation that started after its acknowledgement ' +
+          `found ${value}, line ${this.#foundAgain}.`;
   }
 
   /**
@@ -204,11 +206,15 @@ function notesOf(failure: ReportedFailure): readonly string[] {
   if (proof > 1) {
     const minimal = counterexample?.isMinimal === true;
     notes.push(
-      `${minimal ? 'Minimal counterexample' : 'Counterexample'}: ${proof} operations that ` + 'cannot be linearized, regardless of all others.',
+      `${minimal ? 'Minimal counterexample' : 'Counterexample'}: ${proof} operations that ` +
+        'cannot be linearized, regardless of all others.',
     );
   }
   const rejected = stuck.rejection === null ? '' : `: ${stuck.rejection}`;
-  const after = stuck.placed === 0 ? '' : ` after a valid linearization of ${plural(stuck.placed, 'operation')}`;
+  const after =
+    stuck.placed === 0
+      ? ''
+      : ` after a valid linearization of ${plural(stuck.placed, 'operation')}`;
   notes.push(`Cannot be linearized${after}: ${couldNotPlace.description}${rejected}.`);
   if (stuck.note !== null) notes.push(stuck.note);
   const [worst] = staleReads;

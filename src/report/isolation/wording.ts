@@ -1,3 +1,4 @@
+import { plural } from '../../lib/text.ts';
 import type { IsolationResult, ReportedAnomaly, ReportedEdge } from '../../../checker/index.ts';
 import { ISOLATION_LEVELS } from '../../../checker/startup.ts';
 import type { UnknownReason } from '../../../checker/transactions/index.ts';
@@ -12,7 +13,6 @@ export function isolationHeadline({ valid, completed }: IsolationResult): string
 }
 
 export function countsOf({ completed, crashed, failed }: IsolationResult): string {
-  
   return `${plural(completed, 'transaction')} committed, ${crashed} with unknown outcome, ${failed} aborted`;
 }
 

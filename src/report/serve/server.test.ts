@@ -194,10 +194,13 @@ test.each(['example.com', 'example.com:80', '127.0.0.1', 'localhost.example.com'
   },
 );
 
-test.each(['POST', 'PUT', 'DELETE', 'OPTIONS'])('gong serve rejects the method %s', async (method) => {
-  const { status, headers } = await ask('/', { method });
-  expect({ status, allow: headers.allow }).toEqual({ status: 405, allow: 'GET, HEAD' });
-});
+test.each(['POST', 'PUT', 'DELETE', 'OPTIONS'])(
+  'gong serve rejects the method %s',
+  async (method) => {
+    const { status, headers } = await ask('/', { method });
+    expect({ status, allow: headers.allow }).toEqual({ status: 405, allow: 'GET, HEAD' });
+  },
+);
 
 test('a port that is in use gives an error that suggests --port', async () => {
   const port = Number(new URL(server.url).port);

@@ -4,6 +4,7 @@ import { open, readdir } from 'node:fs/promises';
 import http from 'node:http';
 import path from 'node:path';
 import { pipeline } from 'node:stream/promises';
+import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { filesPage, runsPage } from './pages.ts';
 import { makeReport, makeSideBySide } from './reports.ts';
@@ -37,8 +38,7 @@ export async function serveRuns(resultsDir: string, port: number): Promise<RunSe
     answer(site, request, response).catch((error: unknown) => {
       // A browser that disconnects during a download is not an error.
       if (response.headersSent) response.destroy();
-      else
-        refuse(response, statusOf(error), errorMessage(error));
+      else refuse(response, statusOf(error), errorMessage(error));
     });
   });
   const listening = Promise.withResolvers<void>();

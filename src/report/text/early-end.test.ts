@@ -8,6 +8,7 @@ test('the early-end message gives the time and the flag that stopped the run', (
   );
   const bytes = { usedBytes: 90 * 1024 ** 2, maxBytes: 100 * 1024 ** 2 };
   expect(describeEarlyEnd({ type: 'disk', atNs: 61e9, ...bytes })).toBe(
-    'stopped at 61.000 s: 90.0 MiB of 100.0 MiB written, and the rest is reserved for the ' + 'results (--max-disk)',
+    'stopped at 61.000 s: 90.0 MiB of 100.0 MiB written, and the rest is reserved for the ' +
+      'results (--max-disk)',
   );
 });

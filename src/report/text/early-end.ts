@@ -10,7 +10,8 @@ export function describeEarlyEnd(end: EarlyEnd): string {
       return `stopped at ${at}, at the first violation (--stop-on-violation)`;
     case 'disk':
       return (
-        `stopped at ${at}: ${formatSize(end.usedBytes)} of ${formatSize(end.maxBytes)} ` + 'written, and the rest is reserved for the results (--max-disk)'
+        `stopped at ${at}: ${formatSize(end.usedBytes)} of ${formatSize(end.maxBytes)} ` +
+        'written, and the rest is reserved for the results (--max-disk)'
       );
     default:
       return assertNever(end);

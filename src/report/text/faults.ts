@@ -23,9 +23,7 @@ export function describeFault(fault: FaultRecord): string {
       : `${election.node} became leader in term ${election.term} (was ${election.termBefore})`,
     ...fault.processes
       .filter(({ pidBefore, pidAfter }) => pidBefore !== pidAfter)
-      .map(
-        ({ node, pidBefore, pidAfter }) => `${node} restarted (pid ${pidBefore} → ${pidAfter})`,
-      ),
+      .map(({ node, pidBefore, pidAfter }) => `${node} restarted (pid ${pidBefore} → ${pidAfter})`),
   ].filter((part) => part !== undefined);
   return (
     `${name} ${onVictims(fault.victims)}  ${formatInstant(fault.startedNs)} to ` +

@@ -31,7 +31,9 @@ test('a load that reached its rate is described in one line with rate, start del
 test('a missed rate is reported with the utilization of the clients', () => {
   const short = { ...OPEN, started: 31_200, startedPerSecond: 3_120, neverStarted: 18_800 };
   expect(describeLoad({ ...short, clientsBusyShare: 0.99 })[1]).toBe(
-    '  requested 5000/s, started 3120/s: all clients were busy (99 % of the time), so a ' + 'higher --concurrency (now 64) may help if the store has spare capacity; 18800 scheduled ' + 'operations never started and are missing from the latencies',
+    '  requested 5000/s, started 3120/s: all clients were busy (99 % of the time), so a ' +
+      'higher --concurrency (now 64) may help if the store has spare capacity; 18800 scheduled ' +
+      'operations never started and are missing from the latencies',
   );
   expect(describeLoad({ ...short, clientsBusyShare: 0.5 })[1]).toContain('busy 50 % of the time;');
   const slow = { ...short, generatorCpuShare: 0.97 };

@@ -1,3 +1,4 @@
+import { plural } from '../../lib/text.ts';
 import {
   crashesOf,
   describeEarlyEnd,
@@ -76,7 +77,8 @@ function describeSchedule(exits: RunFacts['exits'], faults: RunFacts['faults']):
     );
   if (before.length === 0) return '';
   return (
-    `  last faults before the first crash: ${before.join('; ')}\n  to repeat all faults, ` + "replace --nemesis with --schedule and this run's directory\n"
+    `  last faults before the first crash: ${before.join('; ')}\n  to repeat all faults, ` +
+    "replace --nemesis with --schedule and this run's directory\n"
   );
 }
 

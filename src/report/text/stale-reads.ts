@@ -1,3 +1,4 @@
+import { plural } from '../../lib/text.ts';
 import { formatDuration, formatInstant, SECOND } from '../../lib/duration.ts';
 import { shortened } from '../markdown.ts';
 import type { Smallest } from '../../analysis/staleness/delta.ts';
@@ -64,7 +65,9 @@ export function describeStaleReads(report: StalenessReport): StaleReadsText {
       ...(first === undefined
         ? []
         : [
-            `CORRUPT: ${plural(corrupt.length, 'read')} returned a value that was never ` + `stored, which is not staleness; the first returned ${shown(first.value)}, which ` + `${CORRUPT[first.why]} (line ${first.line})`,
+            `CORRUPT: ${plural(corrupt.length, 'read')} returned a value that was never ` +
+              `stored, which is not staleness; the first returned ${shown(first.value)}, which ` +
+              `${CORRUPT[first.why]} (line ${first.line})`,
           ]),
       ...unmeasured.map(
         ({ why, reads }) => `${plural(reads, 'read')} not measured: ${UNMEASURED[why]}`,
@@ -134,7 +137,10 @@ export function share({ stale, reads }: Pick<StaleRow, 'stale' | 'reads'>): stri
 function describeDelta(delta: Smallest | null): string {
   if (delta === null) return 'Δ-atomicity: unknown, because the history has no timestamps';
   if (delta.value === null)
-    return 'Δ-atomicity: violated for every Δ, because writes were lost or reordered, or a read ' + 'returned a value that was never stored';
+    return (
+      'Δ-atomicity: violated for every Δ, because writes were lost or reordered, or a read ' +
+      'returned a value that was never stored'
+    );
   if (delta.value === 0) {
     return delta.isExact
       ? 'Δ-atomicity: Δ = 0, so the history is linearizable'
@@ -147,7 +153,8 @@ function describeDelta(delta: Smallest | null): string {
 function describeK({ value, isExact }: Smallest): string {
   if (value === null) return 'k-atomicity: violated for every k';
   return isExact
-    ? `k-atomicity: k = ${value}, each read returned ` + `${value === 1 ? 'the newest version' : `one of the ${value} newest versions`}`
+    ? `k-atomicity: k = ${value}, each read returned ` +
+        `${value === 1 ? 'the newest version' : `one of the ${value} newest versions`}`
     : `k-atomicity: k ≥ ${value} (lower bound)`;
 }
 
@@ -163,7 +170,8 @@ function describeGuarantee({ guarantees }: StalenessReport, name: Guarantee): st
 function describePossible(report: StalenessReport): string {
   const possible = stillPossible(report);
   if (possible.type === 'linearizable') return 'the history is consistent with linearizability';
-  if (possible.type === 'nothing') return 'the history satisfies none of these guarantees: the store lost or invented values';
+  if (possible.type === 'nothing')
+    return 'the history satisfies none of these guarantees: the store lost or invented values';
   const { guarantees } = possible;
   return guarantees.length === 0
     ? 'the only guarantee left is that every value read had been written'
@@ -189,5 +197,3 @@ function shown(value: StalenessReport['stale'][number]['value']): string {
   const text = JSON.stringify(value);
   return shortened(text, 40);
 }
-
-

@@ -1,4 +1,6 @@
+import { plural } from '../../lib/text.ts';
 import { formatDuration } from '../../lib/duration.ts';
+import { share } from './stale-reads.ts';
 import type { StalenessRow } from '../../analysis/statistics/staleness.ts';
 
 /** The formatted staleness of one read mode: a summary and a table with one row per node. */
@@ -23,7 +25,8 @@ function sentenceOf({ readMode, reads, stale, age, versions }: StalenessRow): st
   const of = `of ${reads} reads (--read-mode ${readMode})`;
   if (stale === 0) return `none ${of} was stale`;
   return (
-    `${stale} ${of} ${stale === 1 ? 'was' : 'were'} stale, ${share({ stale, reads })}: by up ` + `to ${formatDuration(age.maxNs)} and ${plural(versions.max, 'version')}`
+    `${stale} ${of} ${stale === 1 ? 'was' : 'were'} stale, ${share({ stale, reads })}: by up ` +
+    `to ${formatDuration(age.maxNs)} and ${plural(versions.max, 'version')}`
   );
 }
 
@@ -39,5 +42,3 @@ function cells({ node, reads, stale, age, versions }: StalenessRow): readonly st
     ...late.map((cell) => (stale === 0 ? '-' : cell)),
   ];
 }
-
-

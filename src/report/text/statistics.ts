@@ -1,3 +1,4 @@
+import { plural } from '../../lib/text.ts';
 import { formatDuration, formatInstant } from '../../lib/duration.ts';
 import { describeStaleness } from '../index.ts';
 import { summarizeErrors } from '../../analysis/statistics/operation-counts.ts';

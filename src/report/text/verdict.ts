@@ -1,3 +1,4 @@
+import { plural } from '../../lib/text.ts';
 import type { InstantForm, Json, QueueElements, SetElements } from '../../../checker/index.ts';
 import { formatDuration, SECOND } from '../../lib/duration.ts';
 import { onOneLine } from '../../lib/one-line.ts';
@@ -63,8 +64,6 @@ export function explain(verdict: JudgeVerdict, options: ExplainOptions = {}): st
   return `${lines.map(onOneLine).join('\n')}\n`;
 }
 
-
-
 function counts(verdict: JudgeVerdict): string {
   const { keys } = verdict;
   const parts = [
@@ -115,7 +114,9 @@ export function explainFailure(
     lines.push(`    after a valid linearization of ${before}${rejected}`);
   }
   if (stuck.states.length > 1) {
-    lines.push(`    other linearizations end in state ${stuck.states.slice(1).map(shown).join(', ')}`);
+    lines.push(
+      `    other linearizations end in state ${stuck.states.slice(1).map(shown).join(', ')}`,
+    );
   }
   const last = stuck.lastPlaced.slice(-3);
   if (last.length > 0)

@@ -67,7 +67,8 @@ async function loaded(
     if (file.toLowerCase().endsWith('.json')) return { exported: JSON.parse(text), text };
     const module = await loadModule(path.resolve(file), PROVIDED);
     const exported = module['default'] ?? module['config'];
-    if (exported === undefined) throw new Error('it has no default export and no export named config');
+    if (exported === undefined)
+      throw new Error('it has no default export and no export named config');
     return { exported, text };
   } catch (cause) {
     throw new UserError({
