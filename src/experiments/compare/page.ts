@@ -1,8 +1,9 @@
-import { createHash } from 'node:crypto';
+
 import { describeDifference } from './answer.ts';
 import type { MetricComparison } from './comparison-report.ts';
 import { type ComparisonResult, describeResult } from './result.ts';
-import { Html, html } from '../../report/html/html.ts';
+import { type Html, html } from '../../report/html/html.ts';
+import { renderHtmlPage } from '../../report/html/shell.ts';
 import type { SetOutcome } from '../outcome/outcome.ts';
 import { outcomeHtml } from '../outcome/render.ts';
 import { type DotRow, dotsOf, intervalOf } from './dots.ts';
@@ -23,27 +24,20 @@ circle { fill: #2563eb; fill-opacity: 0.45; }
 .median { stroke: currentColor; stroke-width: 2; }
 `;
 
-/** A page without a script, which asks nobody for anything. */
-export function staticPage(title: string, body: Html): string {
-  const hash = createHash('sha256').update(STYLE).digest('base64');
-  const policy = `default-src 'none'; style-src 'sha256-${hash}'; base-uri 'none'; form-action 'none'`;
-  // Nothing may stand between the tags of the style but what was hashed.
-  const style = new Html(`<style>${STYLE}</style>`);
-  const { text } = html`<!doctype html>
-    <html lang="en">
-      <head>
-        <meta charset="utf-8" />
-        <meta http-equiv="Content-Security-Policy" content="${policy}" />
-        <meta name="viewport" content="width=device-width, initial-scale=1" />
-        <title>${title}</title>
-        ${style}
-      </head>
-      <body>
-        <h1>${title}</h1>
-        ${body}
-      </body>
-    </html> `;
-  return text;
+/** Renders a page of dot plots, with the outcome and the details above them. */
+export function renderPlotPage(
+  title: string,
+  outcome: SetOutcome,
+  details: readonly string[],
+  plots: readonly Html[],
+): string {
+  const body = html`<h1>${title}</h1>
+    ${outcomeHtml(outcome)}
+    <ul>
+      ${details.map((line) => html`<li>${line}</li>`)}
+    </ul>
+    ${plots}`;
+  return renderHtmlPage({ title, style: STYLE, body });
 }
 
 /**
@@ -59,15 +53,7 @@ export function comparisonPage(result: ComparisonResult, outcome: SetOutcome): s
     </tr>`;
     return dotsOf(one.metric, rowsOf(result, one), difference);
   });
-  const sentences = detailsOf(result).map((line) => html`<li>${line}</li>`);
-  return staticPage(
-    describeResult(result).headline,
-    html`${outcomeHtml(outcome)}
-      <ul>
-        ${sentences}
-      </ul>
-      ${parts}`,
-  );
+  return renderPlotPage(describeResult(result).headline, outcome, detailsOf(result), parts);
 }
 
 function rowsOf(

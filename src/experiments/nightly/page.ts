@@ -1,9 +1,10 @@
-import { createHash } from 'node:crypto';
+
 import path from 'node:path';
 import { plural } from '../../lib/text.ts';
 import type { NightLog, PastRun } from './night-log.ts';
 import { meaningOfExit } from '../../report/index.ts';
-import { html, Html } from '../../report/html/html.ts';
+import { html, type Html } from '../../report/html/html.ts';
+import { renderHtmlPage } from '../../report/html/shell.ts';
 import { STYLE } from '../../report/html/style.ts';
 import { outcomeHtml } from '../outcome/render.ts';
 import { measurePower } from './night-power.ts';
@@ -23,18 +24,7 @@ const RUNS_SHOWN = 20;
 export function nightPage(result: NightResult, log: NightLog, folder: string): string {
   const { suite, startedAt, exit, findings, cells, problems } = result;
   const title = `${suite}, ${startedAt.slice(0, 10)}`;
-  // As it is: `gong serve` reads it, and sends it as a header.
-  const policy = new Html(`default-src 'none'; style-src 'sha256-${hashOf(STYLE)}'`);
-  const { text } = html`<!doctype html>
-    <html lang="en">
-      <head>
-        <meta charset="utf-8" />
-        <meta http-equiv="Content-Security-Policy" content="${policy}" />
-        <meta name="viewport" content="width=device-width, initial-scale=1" />
-        <title>${title}: ${meaningOfExit(exit)}</title>
-        ${styleElement()}
-      </head>
-      <body>
+  const body = html`
         <h1>
           ${title}:
           ${findings.length === 0 ? 'nothing found' : `${plural(findings.length, 'finding')}`}
@@ -63,9 +53,8 @@ export function nightPage(result: NightResult, log: NightLog, folder: string): s
               </tr>`,
           )}
         </table>
-      </body>
-    </html>`;
-  return text;
+      `;
+  return renderHtmlPage({ title: `${title}: ${meaningOfExit(exit)}`, style: STYLE, body });
 }
 
 function findingPart({ name, sentence, again, runs }: NightFinding, folder: string): Html {
@@ -141,11 +130,4 @@ function trend({ runs, marks }: NightLog, { suite, night: current }: NightResult
   </table>`;
 }
 
-/** Made by hand: the policy names the hash of exactly this text. */
-function styleElement(): Html {
-  return new Html(`<style>${STYLE}</style>`);
-}
 
-function hashOf(text: string): string {
-  return createHash('sha256').update(text).digest('base64');
-}

@@ -1,9 +1,7 @@
 import type { MeasuredRun } from '../compare/comparison-report.ts';
-import { html } from '../../report/html/html.ts';
 import { dotsOf } from '../compare/dots.ts';
-import { staticPage } from '../compare/page.ts';
+import { renderPlotPage } from '../compare/page.ts';
 import type { SetOutcome } from '../outcome/outcome.ts';
-import { outcomeHtml } from '../outcome/render.ts';
 import { sentencesOf, type SweepResult } from './text.ts';
 
 /** Renders `sweep.html`: a dot plot of all runs with one row per combination. */
@@ -24,13 +22,6 @@ export function sweepPage(
     }));
     return dotsOf(metric, rows);
   });
-  const sentences = sentencesOf(result).map((line) => html`<li>${line}</li>`);
-  return staticPage(
-    `${combinations.length} combinations of settings`,
-    html`${outcomeHtml(outcome)}
-      <ul>
-        ${sentences}
-      </ul>
-      ${parts}`,
-  );
+  const title = `${combinations.length} combinations of settings`;
+  return renderPlotPage(title, outcome, sentencesOf(result), parts);
 }

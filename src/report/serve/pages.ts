@@ -4,6 +4,7 @@ import { formatSize } from '../../lib/size.ts';
 import type { ListedRun } from '../index.ts';
 import { Html, html } from '../html/html.ts';
 import { type RunFilter, type RunPage, verdictOf } from './run-index.ts';
+import { renderHtmlPage } from '../html/shell.ts';
 
 /** Each verdict has a symbol and a label, so that it never depends on colour alone. */
 function verdictLabels(property = 'linearizable'): Record<ReturnType<typeof verdictOf>, string> {
@@ -16,19 +17,7 @@ function verdictLabels(property = 'linearizable'): Record<ReturnType<typeof verd
 }
 
 function page(title: string, body: Html): string {
-  const { text } = html`<!doctype html>
-    <html lang="en">
-      <head>
-        <meta charset="utf-8" />
-        <meta name="viewport" content="width=device-width, initial-scale=1" />
-        <title>${title}</title>
-        <link rel="stylesheet" href="/style.css" />
-      </head>
-      <body>
-        ${body}
-      </body>
-    </html>`;
-  return text;
+  return renderHtmlPage({ title, style: { href: '/style.css' }, body });
 }
 
 /** @param hasNights - true if the results directory contains nightly reports */

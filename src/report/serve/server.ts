@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+
 import { createReadStream, existsSync } from 'node:fs';
 import { open, readdir } from 'node:fs/promises';
 import http from 'node:http';
@@ -11,6 +11,7 @@ import { makeReport, makeSideBySide } from './reports.ts';
 import { findFile, type FoundFile, typeOf } from './run-files.ts';
 import { type RunFilter, RunIndex } from './run-index.ts';
 import { STYLE } from '../html/style.ts';
+import { hashSource } from '../html/shell.ts';
 
 const HOST = '127.0.0.1';
 const PAGE_SIZE = 100;
@@ -213,7 +214,7 @@ async function policyOf(file: string): Promise<string> {
   if (extension === '.html') return policyIn(head);
   const hashes = Array.from(
     head.matchAll(/<style>([^<]*)<\/style>/g),
-    ([, style = '']) => `'sha256-${createHash('sha256').update(style).digest('base64')}'`,
+    ([, style = '']) => hashSource(style),
   );
   return `default-src 'none'; style-src ${hashes.join(' ') || "'none'"}; sandbox`;
 }

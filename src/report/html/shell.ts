@@ -1,0 +1,56 @@
+import { createHash } from 'node:crypto';
+import { type Html, html } from './html.ts';
+
+export interface HtmlPage {
+  readonly title: string;
+  /** Trusted CSS to embed, or the URL of a style sheet whose server sends the policy as a header. */
+  readonly style: string | { readonly href: string };
+  /** Trusted JavaScript, which runs after the body is parsed. */
+  readonly script?: string;
+  readonly body: Html;
+}
+
+/**
+ * Renders a complete HTML document. A page with an embedded style loads nothing else, and its
+ * content security policy allows only that style and the script, by their hashes.
+ */
+export function renderHtmlPage({ title, style, script, body }: HtmlPage): string {
+  const code = script === undefined ? undefined : escapeRawText(script);
+  const styleTags =
+    typeof style === 'string'
+      ? embedStyle(escapeRawText(style), code)
+      : html`<link rel="stylesheet" href="${style.href}" />`.text;
+  return `<!doctype html>
+<html lang="en">
+<head>
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<meta name="color-scheme" content="light dark">
+${styleTags}
+${html`<title>${title}</title>`.text}
+</head>
+<body>
+${body.text}
+${code === undefined ? '' : `<script>${code}</script>\n`}</body>
+</html>
+`;
+}
+
+/** Returns the source expression that allows an inline script or style in a policy. */
+export function hashSource(text: string): string {
+  return `'sha256-${createHash('sha256').update(text).digest('base64')}'`;
+}
+
+/** The policy is not escaped, because `gong serve` copies it from the page into a header. */
+function embedStyle(css: string, code: string | undefined): string {
+  const scripts = code === undefined ? '' : `script-src ${hashSource(code)}; `;
+  const policy = `default-src 'none'; ${scripts}style-src ${hashSource(css)}; base-uri 'none'; form-action 'none'`;
+  return `<meta http-equiv="Content-Security-Policy" content="${policy}">\n<style>${css}</style>`;
+}
+
+/** Escapes closing tags and comment openers, which would end a script or style element early. */
+function escapeRawText(text: string): string {
+  return text
+    .replaceAll(/<\/(script|style)/gi, String.raw`<\/$1`)
+    .replaceAll('<!--', String.raw`\x3c!--`);
+}
