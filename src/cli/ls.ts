@@ -6,6 +6,7 @@ import { published } from '../results/nothing-proved.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import { integerFlag } from '../experiments/run/flag-values.ts';
 import { coloured, type OutputStream } from '../report/text/coloured.ts';
+import { formatTable } from '../report/text/table.ts';
 
 export interface ListFlags {
   readonly resultsDir: string;
@@ -101,44 +102,31 @@ export function listText(
     ...(!isTerminal && runs.some(({ set }) => set.length > 0) ? [SET] : []),
     directoryColumn(isTerminal, resultsDir),
   ];
-  const cells = new Map(
-    columns.map((column) => [column, runs.map((run) => oneLine(column.cell(run)))]),
-  );
-  const widthOf = (column: Column): number =>
-    Math.max(column.title.length, ...(cells.get(column) ?? []).map((cell) => cell.length));
   const columnsMax = isTerminal ? (stream.columns ?? 80) : Infinity;
-  let kept = columns;
-  while (tableWidth(kept.map(widthOf)) > columnsMax) {
-    const first = kept.toSorted((a, b) => b.dispensable - a.dispensable)[0];
-    if (first === undefined || first.dispensable === 0) break;
-    kept = kept.filter((column) => column !== first);
-  }
-  const line = (row: readonly string[]): string => {
-    const padded = row.map((cell, i) => {
-      const column = kept[i];
-      if (column === undefined) return cell;
-      const width = widthOf(column);
-      return column.isNumber === true ? cell.padStart(width) : cell.padEnd(width);
-    });
-    return cut(padded.join(GAP).trimEnd(), columnsMax);
-  };
-  const head = line(kept.map(({ title }) => title));
+  const [head = '', ...rows] = fitTable(runs, columns, columnsMax);
   const body = runs.flatMap((run, i) => [
-    looked(line(kept.map((column) => cells.get(column)?.[i] ?? '')), run, stream),
+    looked(rows[i] ?? '', run, stream),
     ...(isTerminal ? settingLines(run, stream).map((text) => cut(text, columnsMax)) : []),
   ]);
   return `${[styleText('dim', head, { stream }), ...body].join('\n')}\n`;
+}
+
+function fitTable(runs: readonly ListedRun[], columns: readonly Column[], width: number): string[] {
+  const rows = runs.map((run) => columns.map(({ cell }) => oneLine(cell(run))));
+  const alignRight = (i: number): boolean => columns[i]?.isNumber === true;
+  const lines = formatTable([columns.map(({ title }) => title), ...rows], { alignRight });
+  const drop = Math.max(...columns.map(({ dispensable }) => dispensable));
+  const rest = columns.filter(({ dispensable }) => dispensable !== drop);
+  const isTooWide = lines.some((line) => line.length > width);
+  return isTooWide && drop > 0 ? fitTable(runs, rest, width) : lines.map((l) => cut(l, width));
 }
 
 function settingLines({ set }: ListedRun, stream: OutputStream): readonly string[] {
   return set.length === 0 ? [] : coloured(`  set ${oneLine(set.join(' '))}`, stream).split('\n');
 }
 
-const GAP = '  ';
 
-function tableWidth(widths: readonly number[]): number {
-  return widths.reduce((sum, width) => sum + width, 0) + GAP.length * (widths.length - 1);
-}
+
 
 function looked(line: string, run: ListedRun, stream: NodeJS.WritableStream): string {
   if (run.exit === 0) return line;

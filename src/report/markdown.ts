@@ -1,3 +1,5 @@
+import { formatTable } from './text/table.ts';
+
 /** The maximum length of untrusted text in one place. A key can be megabytes long. */
 const TEXT_MAX = 400;
 
@@ -40,16 +42,12 @@ export function table(
   rows: readonly (readonly string[])[],
 ): readonly string[] {
   const cells = [header, ...rows].map((row) => row.map(plain));
-  const widths = header.map((_, column) =>
-    Math.max(3, ...cells.map((row) => row[column]?.length ?? 0)),
-  );
-  const line = (row: readonly string[]): string =>
-    `| ${row.map((cell, i) => (i === 0 ? cell.padEnd(widths[i] ?? 0) : cell.padStart(widths[i] ?? 0))).join(' | ')} |`;
-  const [head = [], ...body] = cells;
-  const rule = widths.map((width, i) =>
-    i === 0 ? '-'.repeat(width) : `${'-'.repeat(width - 1)}:`,
-  );
-  return [line(head), line(rule), ...body.map(line)];
+  const rule = header.map((_, column) => {
+    const width = Math.max(3, ...cells.map((row) => row[column]?.length ?? 0));
+    return (column === 0 ? '' : ':').padStart(width, '-');
+  });
+  const options = { alignRight: (column: number) => column > 0, indent: '| ', separator: ' | ' };
+  return formatTable(cells.toSpliced(1, 0, rule), options).map((line) => `${line} |`);
 }
 
 /** Truncates text and notes how many characters were removed. */

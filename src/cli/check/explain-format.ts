@@ -77,7 +77,7 @@ export function explainFormatVerb(model: string | undefined, flags: ExplainForma
     ...(model === undefined ? describeFormats() : []),
     ...models.flatMap(({ name, about = '' }) => [
       `${name}: ${about}`,
-      ...describeWords(VOCABULARY.get(name) ?? []).map((line) => `  ${line}`),
+      ...describeWords(VOCABULARY.get(name) ?? []),
       '',
     ]),
   ];
@@ -120,13 +120,11 @@ function describeFormats(): readonly string[] {
 }
 
 function describeWords(words: readonly Word[]): readonly string[] {
-  return formatTable([
-    ['f', 'INVOKE VALUE', 'OK VALUE', ''],
-    ...words.map(({ f, input, output, says, isObservation }) => [
-      f,
-      JSON.stringify(input),
-      `${JSON.stringify(output)}${isObservation === true ? ', "applied": false' : ''}`,
-      says,
-    ]),
+  const rows = words.map(({ f, input, output, says, isObservation }) => [
+    f,
+    JSON.stringify(input),
+    `${JSON.stringify(output)}${isObservation === true ? ', "applied": false' : ''}`,
+    says,
   ]);
+  return formatTable([['f', 'INVOKE VALUE', 'OK VALUE'], ...rows], { indent: '  ' });
 }

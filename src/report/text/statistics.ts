@@ -8,6 +8,7 @@ import type {
   UnavailabilitySnapshot,
   UnavailabilityWindow,
 } from '../../analysis/statistics/unavailability.ts';
+import { formatTable } from './table.ts';
 
 const WINDOWS_SHOWN = 3;
 /**
@@ -64,14 +65,8 @@ function latencyTable(statistics: RunStatisticsSnapshot): string[] {
 
 /** Formats an indented table with right-aligned numbers; empty without rows. */
 function aligned(header: readonly string[], rows: readonly (readonly string[])[]): string[] {
-  const widths = header.map((name, i) =>
-    Math.max(name.length, ...rows.map((row) => row[i]?.length ?? 0)),
-  );
-  const pad = (row: readonly string[]): string =>
-    row
-      .map((cell, i) => (i === 0 ? cell.padEnd(widths[i] ?? 0) : cell.padStart(widths[i] ?? 0)))
-      .join('  ');
-  return rows.length === 0 ? [] : [header, ...rows].map((row) => `  ${pad(row)}`);
+  if (rows.length === 0) return [];
+  return formatTable([header, ...rows], { alignRight: (column) => column > 0, indent: '  ' });
 }
 
 function latencies({ f }: FunctionSummary, { rows }: RunStatisticsSnapshot): string[] {

@@ -1,11 +1,16 @@
-/**
- * Formats rows as aligned columns, two spaces apart.
- *
- * @param options.alignRight - returns whether the column with this index is aligned to the right
- */
+export interface TableOptions {
+  /** Returns whether the column with this index is aligned to the right. */
+  readonly alignRight?: (column: number) => boolean;
+  /** The text before each row. */
+  readonly indent?: string;
+  /** The text between columns. Default: two spaces. */
+  readonly separator?: string;
+}
+
+/** Formats rows as aligned columns, without trailing spaces. */
 export function formatTable(
   rows: readonly (readonly string[])[],
-  { alignRight }: { readonly alignRight?: (column: number) => boolean } = {},
+  { alignRight, indent = '', separator = '  ' }: TableOptions = {},
 ): string[] {
   const widths: number[] = [];
   for (const row of rows) {
@@ -15,5 +20,5 @@ export function formatTable(
     alignRight?.(column) === true
       ? cell.padStart(widths[column] ?? 0)
       : cell.padEnd(widths[column] ?? 0);
-  return rows.map((row) => row.map(pad).join('  ').trimEnd());
+  return rows.map((row) => `${indent}${row.map(pad).join(separator)}`.trimEnd());
 }

@@ -15,6 +15,7 @@ import {
   failuresInOrder,
 } from '../../results/verdict.ts';
 import { isolationText } from '../isolation/text.ts';
+import { formatTable } from './table.ts';
 
 /** The output fits one screen: the evidence for one key, and one line each for this many others. */
 const KEYS_MAX = 8;
@@ -171,13 +172,12 @@ function explainCounterexample({
 
 /** Formats one line per key with the line and the explanation of its violation. */
 function keyTable(failures: readonly ReportedFailure[]): readonly string[] {
-  const names = failures.map(({ key }) => key ?? '(no key)');
-  const width = Math.max(...names.map((name) => name.length));
-  return failures.map(({ sentence, couldNotPlace }, i) => {
+  const rows = failures.map(({ key, sentence, couldNotPlace }) => {
     const what =
       sentence.length > SENTENCE_MAX ? `${sentence.slice(0, SENTENCE_MAX - 1)}…` : sentence;
-    return `  ${(names[i] ?? '').padEnd(width)}  line ${couldNotPlace.line}: ${what}`;
+    return [key ?? '(no key)', `line ${couldNotPlace.line}: ${what}`];
   });
+  return formatTable(rows, { indent: '  ' });
 }
 
 function explainStale(failure: ReportedFailure): readonly string[] {
