@@ -1,4 +1,5 @@
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
+import { z } from 'zod';
 import type { AnomalyKind } from '../../contracts/anomaly.ts';
 import type { TestedProgram } from '../../results/program.ts';
 import { cannotWrite } from '../../results/write-error.ts';
@@ -158,11 +159,13 @@ function textLinesOf(path: string): readonly string[] {
   return existsSync(path) ? readFileSync(path, 'utf8').split('\n').filter(Boolean) : [];
 }
 
+/** Checks only the fields that every line of every released version has. */
+const LOG_LINE = z.object({ type: z.enum(['run', 'begin', 'end', 'merged']), night: z.string() });
+
 function readLine(line: string): readonly NightLine[] {
   try {
-    const parsed = JSON.parse(line) as Partial<NightLine> | null;
-    const isKnown = ['run', 'begin', 'end', 'merged'].includes(parsed?.type ?? '');
-    return isKnown && typeof parsed?.night === 'string' ? [parsed as NightLine] : [];
+    const parsed: unknown = JSON.parse(line);
+    return LOG_LINE.safeParse(parsed).success ? [parsed as NightLine] : [];
   } catch {
     return [];
   }

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
+import { z } from 'zod';
 import { errorMessage } from '../../lib/text.ts';
 import type { UserError } from '../../lib/user-error.ts';
 import { type NightMark, type PastRun, readLogLines } from './night-log.ts';
@@ -31,6 +32,24 @@ export interface ShardNight {
 /** The contents of `night.json`. Earlier versions wrote no reasons. */
 type StoredResult = Omit<ShardResult, 'reasons' | 'excused'> &
   Partial<Pick<ShardResult, 'reasons' | 'excused'>>;
+
+const list = z.array(z.unknown());
+
+/** Checks only the fields that every released version wrote. */
+const STORED_RESULT = z.object({
+  schema: z.literal(1),
+  night: z.string().refine(isNightName),
+  shard: z.object({ index: z.int(), count: z.int() }),
+  controls: z.object({ planted: z.int() }),
+  earlierControls: z.object({ planted: z.int() }),
+  combinations: list,
+  simulated: list,
+  cells: list,
+  findings: list,
+  problems: list,
+  reasons: list.optional(),
+  excused: list.optional(),
+});
 
 /**
  * Reads a nightly run from its report, or from the log if it was killed before writing a report.
@@ -91,25 +110,14 @@ export function noNight(directory: string, why: string): UserError {
 /** @returns the result, or the reason why it cannot be used */
 function readStored(file: string): StoredResult | string {
   try {
-    const result = JSON.parse(readFileSync(file, 'utf8')) as Partial<StoredResult> | null;
-    return isShard(result) ? result : `${file} has an unsupported format`;
+    const result: unknown = JSON.parse(readFileSync(file, 'utf8'));
+    const { success } = STORED_RESULT.safeParse(result);
+    return success ? (result as StoredResult) : `${file} has an unsupported format`;
   } catch (error) {
     return `${file}: ${errorMessage(error)}`;
   }
 }
 
-function isShard(result: Partial<StoredResult> | null): result is StoredResult {
-  const { schema, night = '', shard, controls, earlierControls, ...lists } = result ?? {};
-  const { combinations, simulated, cells, findings, problems, reasons = [], excused = [] } = lists;
-  const all = [combinations, simulated, cells, findings, problems, reasons, excused];
-  const counts = [shard?.index, shard?.count, controls?.planted, earlierControls?.planted];
-  return (
-    schema === 1 &&
-    isNightName(night) &&
-    all.every((list) => Array.isArray(list)) &&
-    counts.every((count) => Number.isSafeInteger(count))
-  );
-}
 
 function isNightName(night: string): boolean {
   return /^\d{8}T\d{6}Z-/.test(night) && path.basename(night) === night;
