@@ -1,21 +1,18 @@
-import { existsSync } from 'node:fs';
 import {
   explain,
   meaningOfExit,
   readRunRecord,
   reportJson,
   withAnomalies,
-  writeReports,
 } from '../report/index.ts';
-import { wasHistoryRemoved } from '../report/record.ts';
 import { describeAnomalies } from '../report/text/anomalies.ts';
 import { describePlantedBug } from '../results/planted-bug.ts';
 import { coloured } from '../report/text/coloured.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
-import { writeFailure } from '../report/failure/files.ts';
 import { describeDoubts, describeResult } from '../report/text/result.ts';
 import { usualSettings } from '../experiments/run/recorded-settings.ts';
 import { describeThresholds } from '../experiments/run/threshold-text.ts';
+import { regenerateReports } from '../report/write.ts';
 
 export interface ReportFlags {
   readonly html?: boolean;
@@ -31,26 +28,11 @@ export interface ReportFlags {
  */
 export async function reportVerb(directory: string, flags: ReportFlags): Promise<ExitCode> {
   const record = await withAnomalies(await readRunRecord(directory));
-  const { paths, outcome, verdict } = record;
-  // Reports generated from the history are better than any that could be generated after its
-  // removal.
-  const keepsReports = wasHistoryRemoved(paths) && existsSync(paths.summaryMarkdown);
-  const { files, problems } = keepsReports
-    ? { files: [], problems: [] }
-    : await writeReports(record, {
-        opsCsvHistoryBytesMax: Infinity,
-        html: flags.html !== false,
-        usualSettings: await usualSettings(record.manifest),
-      });
-  const written = [...files];
-  let explained = '';
-  if (verdict !== undefined) {
-    explained = explain(verdict) + describeAnomalies(outcome?.anomalies);
-    if (verdict.valid === false && record.historyBytes !== undefined) {
-      await writeFailure(paths, verdict);
-      written.push('failure/');
-    }
-  }
+  const { outcome, verdict } = record;
+  const { files: written, problems, keepsReports } = await regenerateReports(record, {
+    html: flags.html !== false,
+    usualSettings: await usualSettings(record.manifest),
+  });
   if (flags.json === true) {
     process.stdout.write(`${JSON.stringify(reportJson(record, written))}\n`);
   } else {
@@ -63,7 +45,7 @@ export async function reportVerb(directory: string, flags: ReportFlags): Promise
       plantedBug === undefined ? '' : `${describePlantedBug(plantedBug)}\n`,
       describeResult(record),
       thresholds,
-      explained,
+      verdict === undefined ? '' : explain(verdict) + describeAnomalies(outcome?.anomalies),
       describeDoubts(record),
     ].join('');
     process.stdout.write(coloured(text, process.stdout));

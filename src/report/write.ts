@@ -1,13 +1,15 @@
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { withAnomalies } from './anomalies.ts';
 import type { ReportFormat, ReportOptions } from './format.ts';
 import { junit } from './junit.ts';
 import { opsCsv } from './ops-csv.ts';
 import { reportPage } from './html/index.ts';
-import type { RunRecord } from './record.ts';
+import { type RunRecord, wasHistoryRemoved } from './record.ts';
 import { staleCsv } from './stale-csv.ts';
 import { summaryCsv } from './summary-csv.ts';
 import { summary } from './summary.ts';
+import { writeFailure } from './failure/files.ts';
 
 /** The report files of a run directory, in the order of writing. */
 const FORMATS: readonly ReportFormat[] = [junit, summary, summaryCsv, staleCsv, opsCsv, reportPage];
@@ -35,4 +37,19 @@ export async function writeReports(
     if (problem !== undefined) problems.push(`${name} is incomplete: ${problem}`);
   }
   return { files, problems };
+}
+
+/** Rewrites all reports of a run, including `failure/`, without a limit on the history size. */
+export async function regenerateReports(
+  record: RunRecord,
+  options: Omit<ReportOptions, 'opsCsvHistoryBytesMax'>,
+): Promise<WrittenReports & { readonly keepsReports: boolean }> {
+  const { paths, verdict, historyBytes } = record;
+  // Reports that were generated from the history are better than any generated without it.
+  const keepsReports = wasHistoryRemoved(paths) && existsSync(paths.summaryMarkdown);
+  if (keepsReports) return { files: [], problems: [], keepsReports };
+  const written = await writeReports(record, { ...options, opsCsvHistoryBytesMax: Infinity });
+  if (verdict?.valid !== false || historyBytes === undefined) return { ...written, keepsReports };
+  await writeFailure(paths, verdict);
+  return { ...written, files: [...written.files, 'failure/'], keepsReports };
 }

@@ -1,16 +1,10 @@
 import { ofShard } from '../../experiments/nightly/cells.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { gongRevision } from '../../experiments/run/revision.ts';
-import { ARGV_FROM } from '../../experiments/run/manifest.ts';
-import { onSignals } from '../../lib/processes/signals.ts';
-import { conductNight } from '../../experiments/nightly/conduct-night.ts';
-import { takeWebhook } from '../../experiments/nightly/digest.ts';
 import { keepFlag } from '../../experiments/nightly/remove-old.ts';
-import { childRunner } from '../../experiments/nightly/run-job.ts';
-import { printProgress, tellNight } from '../../experiments/nightly/save.ts';
+import { tellNight } from '../../experiments/nightly/save.ts';
 import { readSuite } from '../../experiments/nightly/suite.ts';
-import { readVersions } from '../../experiments/nightly/versions.ts';
+import { runNightlySuite } from '../../experiments/nightly/conduct-night.ts';
 
 export interface NightlyFlags {
   readonly config?: string;
@@ -37,31 +31,15 @@ export async function nightlyVerb(
 ): Promise<ExitCode> {
   const shard = shardFlag(flags.shard);
   const keptMs = flags.keep === undefined ? Infinity : keepFlag(flags.keep);
-  const read = await readSuite(named, flags);
-  const cells = ofShard(read.cells, shard);
+  const suite = await readSuite(named, flags);
+  const cells = ofShard(suite.cells, shard);
   if (flags.dryRun === true) {
     process.stdout.write(cells.map(({ id }) => `${id}\n`).join(''));
-    for (const problem of read.leftOut) process.stderr.write(`skipped: ${problem}\n`);
+    for (const problem of suite.leftOut) process.stderr.write(`skipped: ${problem}\n`);
     return EXIT.pass;
   }
   const { resultsDir, seed } = flags;
-  const revision = (await gongRevision()) ?? 'unknown';
-  process.env[ARGV_FROM] = `${read.file ?? 'gong nightly'}, suite ${read.name}`;
-  const versions = await readVersions(read.cells, revision);
-  using signals = onSignals('healing faults and saving the current run, then stopping the suite');
-  const sendDigest = takeWebhook(printProgress);
-  const { folder, result } = await conductNight({
-    suite: read,
-    shard,
-    resultsDir,
-    seed,
-    keptMs,
-    ...versions,
-    runJob: childRunner({ resultsDir, suite: read.name }),
-    signals,
-    say: printProgress,
-  });
-  if (signals.exit === undefined) await sendDigest(result);
+  const { folder, result } = await runNightlySuite({ suite, shard, resultsDir, seed, keptMs });
   return tellNight(folder, result, flags.json === true);
 }
 

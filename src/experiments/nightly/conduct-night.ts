@@ -6,14 +6,18 @@ import { exitCodeOf, failureMessage } from '../../lib/failure-message.ts';
 import { lockFolder } from '../run/lock.ts';
 import { interruption, type Reason } from '../outcome/outcome.ts';
 import { appendToJobSummary } from '../run/save.ts';
-import type { Signals } from '../../lib/processes/signals.ts';
+import { onSignals, type Signals } from '../../lib/processes/signals.ts';
 import { Night, type NightParts } from './night.ts';
 import { infrastructureReason, withReasons } from './night-outcome.ts';
 import { type NightResult, type Shard, summarizeNight } from './result.ts';
 import { removeOld } from './remove-old.ts';
-import type { RunJob } from './run-job.ts';
-import { makeNightDirectory, type SavedNight, saveNight } from './save.ts';
+import { childRunner, type RunJob } from './run-job.ts';
+import { makeNightDirectory, printProgress, type SavedNight, saveNight } from './save.ts';
 import type { ReadSuite } from './suite.ts';
+import { ARGV_FROM } from '../run/manifest.ts';
+import { gongRevision } from '../run/revision.ts';
+import { takeWebhook } from './digest.ts';
+import { readVersions } from './versions.ts';
 
 /** The same command resumes an unfinished nightly run within this time. */
 const RESUMED_MS = 24 * 3600 * 1000;
@@ -32,6 +36,22 @@ export interface NightOptions {
   readonly runJob: RunJob;
   readonly signals: Pick<Signals, 'signal' | 'exit'>;
   readonly say: (text: string) => void;
+}
+
+/** Runs a suite in child processes, and posts its digest unless a signal interrupts it. */
+export async function runNightlySuite(
+  options: Pick<NightOptions, 'suite' | 'shard' | 'resultsDir' | 'seed' | 'keptMs'>,
+): Promise<SavedNight> {
+  const { suite, resultsDir } = options;
+  const revision = (await gongRevision()) ?? 'unknown';
+  process.env[ARGV_FROM] = `${suite.file ?? 'gong nightly'}, suite ${suite.name}`;
+  const versions = await readVersions(suite.cells, revision);
+  using signals = onSignals('healing faults and saving the current run, then stopping the suite');
+  const sendDigest = takeWebhook(printProgress);
+  const runJob = childRunner({ resultsDir, suite: suite.name });
+  const saved = await conductNight({ ...options, ...versions, runJob, signals, say: printProgress });
+  if (signals.exit === undefined) await sendDigest(saved.result);
+  return saved;
 }
 
 /**
