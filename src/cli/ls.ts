@@ -125,9 +125,6 @@ function settingLines({ set }: ListedRun, stream: OutputStream): readonly string
   return set.length === 0 ? [] : coloured(`  set ${oneLine(set.join(' '))}`, stream).split('\n');
 }
 
-
-
-
 function looked(line: string, run: ListedRun, stream: NodeJS.WritableStream): string {
   if (run.exit === 0) return line;
   const isBad = run.valid === false && run.meaning !== 'known';

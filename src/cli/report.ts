@@ -29,7 +29,11 @@ export interface ReportFlags {
 export async function reportVerb(directory: string, flags: ReportFlags): Promise<ExitCode> {
   const record = await withAnomalies(await readRunRecord(directory));
   const { outcome, verdict } = record;
-  const { files: written, problems, keepsReports } = await regenerateReports(record, {
+  const {
+    files: written,
+    problems,
+    keepsReports,
+  } = await regenerateReports(record, {
     html: flags.html !== false,
     usualSettings: await usualSettings(record.manifest),
   });

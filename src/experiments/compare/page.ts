@@ -1,4 +1,3 @@
-
 import { describeDifference } from './answer.ts';
 import type { MetricComparison } from './comparison-report.ts';
 import { type ComparisonResult, describeResult } from './result.ts';

@@ -49,7 +49,13 @@ export async function runNightlySuite(
   using signals = onSignals('healing faults and saving the current run, then stopping the suite');
   const sendDigest = takeWebhook(printProgress);
   const runJob = childRunner({ resultsDir, suite: suite.name });
-  const saved = await conductNight({ ...options, ...versions, runJob, signals, say: printProgress });
+  const saved = await conductNight({
+    ...options,
+    ...versions,
+    runJob,
+    signals,
+    say: printProgress,
+  });
   if (signals.exit === undefined) await sendDigest(saved.result);
   return saved;
 }

@@ -1,4 +1,3 @@
-
 import path from 'node:path';
 import { plural } from '../../lib/text.ts';
 import type { NightLog, PastRun } from './night-log.ts';
@@ -25,35 +24,34 @@ export function nightPage(result: NightResult, log: NightLog, folder: string): s
   const { suite, startedAt, exit, findings, cells, problems } = result;
   const title = `${suite}, ${startedAt.slice(0, 10)}`;
   const body = html`
-        <h1>
-          ${title}:
-          ${findings.length === 0 ? 'nothing found' : `${plural(findings.length, 'finding')}`}
-        </h1>
-        <p>Exit ${exit}, ${meaningOfExit(exit)}. ${describePower(result)}</p>
-        ${outcomeHtml(result)} ${findings.map((finding) => findingPart(finding, folder))}
-        ${list('Crashes in self-test runs', describeCrashes(result))} ${list('Not run', problems)}
-        ${list('Systems tested', describePrograms(result))}
-        <h2>Earlier nightly runs</h2>
-        ${trend(log, result)}
-        <h2>Combinations</h2>
-        <table>
-          <tr>
-            <th>combination</th>
-            <th class="number">runs</th>
-            <th>worst exit</th>
-            <th>last run</th>
-          </tr>
-          ${cells.map(
-            ({ cell, runs, exit: last, why, lastAt }) =>
-              html`<tr>
-                <td>${cell}</td>
-                <td class="number">${runs}</td>
-                <td>${last === null ? '' : `${last} ${meaningOfExit(last)}`} ${why}</td>
-                <td>${lastAt?.slice(0, 16) ?? 'never'}</td>
-              </tr>`,
-          )}
-        </table>
-      `;
+    <h1>
+      ${title}: ${findings.length === 0 ? 'nothing found' : `${plural(findings.length, 'finding')}`}
+    </h1>
+    <p>Exit ${exit}, ${meaningOfExit(exit)}. ${describePower(result)}</p>
+    ${outcomeHtml(result)} ${findings.map((finding) => findingPart(finding, folder))}
+    ${list('Crashes in self-test runs', describeCrashes(result))} ${list('Not run', problems)}
+    ${list('Systems tested', describePrograms(result))}
+    <h2>Earlier nightly runs</h2>
+    ${trend(log, result)}
+    <h2>Combinations</h2>
+    <table>
+      <tr>
+        <th>combination</th>
+        <th class="number">runs</th>
+        <th>worst exit</th>
+        <th>last run</th>
+      </tr>
+      ${cells.map(
+        ({ cell, runs, exit: last, why, lastAt }) =>
+          html`<tr>
+            <td>${cell}</td>
+            <td class="number">${runs}</td>
+            <td>${last === null ? '' : `${last} ${meaningOfExit(last)}`} ${why}</td>
+            <td>${lastAt?.slice(0, 16) ?? 'never'}</td>
+          </tr>`,
+      )}
+    </table>
+  `;
   return renderHtmlPage({ title: `${title}: ${meaningOfExit(exit)}`, style: STYLE, body });
 }
 
@@ -129,5 +127,3 @@ function trend({ runs, marks }: NightLog, { suite, night: current }: NightResult
     ${rows}
   </table>`;
 }
-
-

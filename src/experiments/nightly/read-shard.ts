@@ -118,7 +118,6 @@ function readStored(file: string): StoredResult | string {
   }
 }
 
-
 function isNightName(night: string): boolean {
   return /^\d{8}T\d{6}Z-/.test(night) && path.basename(night) === night;
 }

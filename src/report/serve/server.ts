@@ -1,4 +1,3 @@
-
 import { createReadStream, existsSync } from 'node:fs';
 import { open, readdir } from 'node:fs/promises';
 import http from 'node:http';
@@ -212,9 +211,8 @@ async function policyOf(file: string): Promise<string> {
   const { buffer, bytesRead } = await handle.read(Buffer.alloc(HEAD_BYTES), 0, HEAD_BYTES, 0);
   const head = buffer.toString('utf8', 0, bytesRead);
   if (extension === '.html') return policyIn(head);
-  const hashes = Array.from(
-    head.matchAll(/<style>([^<]*)<\/style>/g),
-    ([, style = '']) => hashSource(style),
+  const hashes = Array.from(head.matchAll(/<style>([^<]*)<\/style>/g), ([, style = '']) =>
+    hashSource(style),
   );
   return `default-src 'none'; style-src ${hashes.join(' ') || "'none'"}; sandbox`;
 }
