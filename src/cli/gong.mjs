@@ -151,8 +151,7 @@ async function runChild(runtime, args) {
     process.exit(75);
   });
   child.on('exit', (code, signal) => {
-    // Re-raising the signal would not work: the listeners above would catch it, and the exit code
-    // would be 0.
+    // Re-raising the signal would exit with 0, because the listeners above would catch it.
     process.exit(signal === null ? (code ?? BUG) : 128 + system.signals[signal]);
   });
 }

@@ -32,12 +32,7 @@ export interface ImagesJson {
   }[];
 }
 
-/**
- * `gong image build`: builds the images that container runs need.
- *
- * @param names - an empty list selects all images
- * @throws UserError
- */
+/** `gong image build`: builds the named images, or all images. @throws UserError */
 export async function imageBuildVerb(
   names: readonly string[],
   flags: ImageBuildFlags,

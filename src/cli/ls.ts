@@ -15,11 +15,7 @@ export interface ListFlags {
   readonly verbose?: boolean;
 }
 
-/**
- * `gong ls`: lists the runs in a results directory, newest first.
- *
- * @throws UserError (`usage`)
- */
+/** `gong ls`: lists the runs in a results directory, newest first. */
 export async function listVerb(flags: ListFlags): Promise<ExitCode> {
   const limit = integerFlag('--limit', flags.limit, { min: 1, max: 1_000_000 });
   const list = await listRuns(flags.resultsDir, limit);
@@ -40,9 +36,7 @@ interface Column {
   readonly title: string;
   readonly cell: (run: ListedRun) => string;
   readonly isNumber?: boolean;
-  /**
-   * On a narrow terminal, the columns with the highest value are dropped first; 0 is never dropped.
-   */
+  /** A narrow terminal drops the columns with the highest value first, but never 0. */
   readonly dispensable: number;
 }
 

@@ -12,11 +12,7 @@ export interface ServeFlags {
   readonly verbose?: boolean;
 }
 
-/**
- * `gong serve`: serves the runs of a results directory over HTTP until a signal arrives.
- *
- * @throws UserError (`usage` or `infrastructure`)
- */
+/** `gong serve`: serves the runs of a results directory over HTTP until a signal arrives. */
 export async function serveVerb({ resultsDir, port }: ServeFlags): Promise<ExitCode> {
   const actualPort = integerFlag('--port', port, { min: 0, max: 65_535 });
   if (!existsSync(resultsDir)) {

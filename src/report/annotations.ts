@@ -22,10 +22,7 @@ interface Annotation {
   readonly message: string;
 }
 
-/**
- * Returns the workflow commands that GitHub's runner turns into annotations, each ending in a
- * newline. A run that passed without warnings has none.
- */
+/** Returns the workflow commands, one per line, that GitHub turns into annotations. */
 export function githubAnnotations(facts: RunFacts): readonly string[] {
   const all = [...violations(facts), ...others(facts)];
   return (['error', 'warning'] as const).flatMap((level) => {

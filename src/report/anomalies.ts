@@ -5,10 +5,7 @@ import type { RunRecord } from './record.ts';
 
 export type { FoundAnomaly };
 
-/**
- * Returns the violations of a run by kind, most serious first. They are read from the stored
- * outcome, or computed from the history if the outcome lacks them.
- */
+/** Returns a run's violations by kind, most serious first, from its outcome or its history. */
 export async function findAnomalies(record: RunRecord): Promise<readonly FoundAnomaly[]> {
   const { verdict, outcome, manifest, paths } = record;
   if (outcome?.anomalies !== undefined) return outcome.anomalies;

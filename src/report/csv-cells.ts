@@ -1,8 +1,6 @@
 import type { Json } from '../../checker/index.ts';
 
-/**
- * JSON needs no formula escaping, because a string starts with a quote and a number is harmless.
- */
+/** JSON needs no formula escaping: a string starts with a quote, and a number is harmless. */
 export function jsonCell(value: Json): string {
   return JSON.stringify(value);
 }

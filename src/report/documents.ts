@@ -56,9 +56,7 @@ async function readDocument<T>(
   }
 }
 
-/**
- * Describes an error without its path, so that reports do not depend on the directory's location.
- */
+/** Describes an error without its path, so that reports do not depend on their location. */
 export function reasonOf(error: unknown): string {
   if (error instanceof UserError) return error.why;
   if (error instanceof Error && 'code' in error && typeof error.code === 'string') {

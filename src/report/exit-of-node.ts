@@ -1,10 +1,7 @@
 import { formatInstant } from '../lib/duration.ts';
 import { NODE_CRASHED, type NodeExit } from '../results/cluster-log.ts';
 
-/**
- * The maximum number of crashes whose last log lines are shown. A crash loop would otherwise fill
- * the screen.
- */
+/** Only this many crashes show their log lines, because a crash loop would fill the screen. */
 const TOLD_MAX = 5;
 /** The maximum number of crashes that are listed at all. */
 const NAMED_MAX = 20;

@@ -6,24 +6,16 @@ export interface ReportOptions {
   readonly opsCsvHistoryBytesMax: number;
   /** Whether to write `report.html`. Default: true. */
   readonly html?: boolean;
-  /**
-   * The default value of each run option, by its name in `manifest.json`. The page highlights
-   * options that differ.
-   */
+  /** The default of each option in `manifest.json`, so that the page can show changes. */
   readonly usualSettings?: Readonly<Record<string, Json>>;
 }
 
-/**
- * A report file derived from a run directory. Its bytes do not depend on the directory's location.
- */
+/** A report file derived from a run directory. Its bytes do not depend on the location. */
 export interface ReportFormat {
   /** The file name in the run directory. */
   readonly name: string;
   /** Returns whether the file should be written. Without this method, it always is. */
   isDue?(record: RunRecord, options: ReportOptions): boolean;
-  /**
-   * @returns the reason if the file is incomplete
-   * @throws UserError (`infrastructure`, GONG-E041)
-   */
+  /** Returns the reason if the file is incomplete. @throws UserError GONG-E041 */
   write(path: string, record: RunRecord, options: ReportOptions): Promise<string | void>;
 }

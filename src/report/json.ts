@@ -74,10 +74,7 @@ export interface ListJson {
   readonly total: number;
 }
 
-/**
- * One run directory. A null field is unknown, because the run crashed, is still running, or has
- * corrupt files.
- */
+/** One run directory. A field is null if the run crashed, is running or has corrupt files. */
 export interface ListedRun {
   readonly directory: string;
   /** The start time, in ISO 8601 format. */
@@ -88,9 +85,7 @@ export interface ListedRun {
   /** The number of completed operations. If it is 0, `--json` prints `valid` as `unknown`. */
   readonly completed: number | null;
   readonly exit: number | null;
-  /**
-   * The name of the exit code, `known` for an excused violation, or `no end` without an outcome.
-   */
+  /** The exit code's name, `known` for an excused violation, or `no end` if unfinished. */
   readonly meaning: string;
   readonly workload: string | null;
   readonly target: string | null;

@@ -14,10 +14,7 @@ export interface Passed {
 }
 
 export interface Failed {
-  /**
-   * `failure` means that the store or a threshold failed. `error` means that the test could not
-   * decide.
-   */
+  /** `failure` means that a check failed, and `error` that it could not decide. */
   readonly type: 'failure' | 'error';
   /** The kind of failure, such as `linearizable` or `gate`. */
   readonly kind: string;
@@ -46,9 +43,7 @@ export interface SuiteFacts {
   readonly properties: Readonly<Record<string, string | number | undefined>>;
 }
 
-/**
- * Builds a `testsuite` element in Ant's format, which has the strictest schema. `id` counts from 0.
- */
+/** Builds a `testsuite` element in Ant's format, which has the strictest schema. */
 export function suiteElement(
   { name, seconds, cases }: Suite,
   id: number,
@@ -107,9 +102,7 @@ function caseElement({ name, result }: TestCase, classname: string): XmlElement 
   };
 }
 
-/**
- * Converts text to a length-limited XML token: one line with single spaces and no outer whitespace.
- */
+/** Converts text to a length-limited XML token: one trimmed line with single spaces. */
 export function token(text: string): string {
   const words = printable(shortened(text, NAME_MAX)).replaceAll(/\s+/g, ' ').trim();
   return words === '' ? '?' : words;

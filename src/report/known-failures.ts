@@ -7,10 +7,7 @@ import type {
 } from '../results/expectations.ts';
 import type { ReportedFailure } from '../results/verdict.ts';
 
-/**
- * Returns an entry that excuses the failed key, or undefined unless all of its violations are
- * known.
- */
+/** Returns the entry that excuses a failed key, if all of the key's violations are known. */
 export function excuseOf(
   applied: AppliedExpectations | null | undefined,
   failure: ReportedFailure,

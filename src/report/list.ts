@@ -28,9 +28,7 @@ export async function listRuns(resultsDir: string, limit: number): Promise<ListJ
   return { schema: JSON_SCHEMA, runs, total: directories.length };
 }
 
-/**
- * Returns the `<suite>/<utc>-<seed>` directories, newest first. The names sort by their timestamp.
- */
+/** Returns the `<suite>/<utc>-<seed>` directories, newest first. */
 export async function runDirectories(resultsDir: string): Promise<readonly string[]> {
   const found: { readonly name: string; readonly path: string }[] = [];
   for (const suite of await directoriesIn(resultsDir)) {
@@ -44,10 +42,7 @@ export async function runDirectories(resultsDir: string): Promise<readonly strin
   return newest.map(({ path }) => path);
 }
 
-/**
- * Lists subdirectories, without symbolic links such as `latest`. An unreadable directory counts as
- * empty.
- */
+/** Lists subdirectories without links such as `latest`. An unreadable directory is empty. */
 async function directoriesIn(path: string): Promise<readonly string[]> {
   const entries = await readdir(path, { withFileTypes: true }).catch(() => []);
   return entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
@@ -59,9 +54,7 @@ const FILES_OF_A_RUN = ((): readonly string[] => {
   return [manifest, history, cluster];
 })();
 
-/**
- * This check is synchronous, because a promise for each of tens of thousands of runs takes seconds.
- */
+/** The check is synchronous, because tens of thousands of promises would take seconds. */
 function isRun(directory: string): boolean {
   try {
     return FILES_OF_A_RUN.some(
@@ -107,10 +100,7 @@ function meaningOf(outcome: RunOutcome | undefined): string {
   return meaningOfExit(outcome.exit);
 }
 
-/**
- * Merges the histograms, because quantiles cannot be averaged. Returns null if no operation
- * succeeded.
- */
+/** Merges the histograms, because quantiles cannot be averaged. */
 function okP99Ns({ rows }: RunStatisticsSnapshot): number | null {
   const merged = new LatencyHistogram();
   try {

@@ -3,10 +3,7 @@ import { formatTable } from './text/table.ts';
 /** The maximum length of untrusted text in one place. A key can be megabytes long. */
 const TEXT_MAX = 400;
 
-/**
- * Escapes untrusted text for a paragraph or table cell. The result is one line without Markdown,
- * HTML or terminal control characters.
- */
+/** Escapes untrusted text into one line without Markdown, HTML or control characters. */
 export function plain(text: string): string {
   return (
     printable(shortened(text))
@@ -18,10 +15,7 @@ export function plain(text: string): string {
   );
 }
 
-/**
- * Wraps lines in a code fence that is longer than any backtick run inside. The caller limits the
- * number of lines.
- */
+/** Wraps lines in a code fence that is longer than any backtick run inside them. */
 export function fenced(lines: readonly string[], language: string = 'text'): readonly string[] {
   const safe = lines.map((line) => printable(shortened(line, TEXT_MAX * 5)));
   const longest = Math.max(2, ...safe.flatMap((line) => fencesIn(line)));
@@ -33,10 +27,7 @@ function fencesIn(line: string): readonly number[] {
   return [...line.matchAll(/`+/g)].map(([run]) => run.length);
 }
 
-/**
- * Formats a Markdown table that is also aligned as plain text. All columns but the first are
- * right-aligned.
- */
+/** Formats a Markdown table that is also aligned as plain text, with numbers on the right. */
 export function table(
   header: readonly string[],
   rows: readonly (readonly string[])[],

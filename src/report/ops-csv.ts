@@ -76,10 +76,7 @@ export async function writeOpsCsv(
   return problem;
 }
 
-/**
- * Returns the rows of the operations that these events complete. `pending` holds the open
- * invocations.
- */
+/** Returns the rows of the operations that these events complete, and updates `pending`. */
 function rowsOf(events: readonly HistoryEvent[], pending: Map<number, HistoryEvent>): Row[] {
   const rows: Row[] = [];
   for (const event of events) {

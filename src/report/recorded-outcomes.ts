@@ -43,10 +43,7 @@ function lacksOutcome({ isWeak, isOwn, recordedReturnIndex }: ReportedPart): boo
   return isWeak && !isOwn && recordedReturnIndex === undefined;
 }
 
-/**
- * Returns the completions of operations by id, with null for an operation that is still pending at
- * the end.
- */
+/** Returns the completions of operations by id, with null for those that never completed. */
 async function readCompletions(
   history: string,
   ids: ReadonlySet<number>,

@@ -9,10 +9,7 @@ import { jsonCell, textCell } from './csv-cells.ts';
 import type { ReportFormat } from './format.ts';
 import { hasStaleness, measuredRun } from './run-staleness.ts';
 
-/**
- * The columns of `stale.csv`. Times are nanoseconds since the start of the run, and history lines
- * count from 1.
- */
+/** The columns of `stale.csv`. Times are nanoseconds since the run started; lines count from 1. */
 const COLUMNS = [
   'line',
   // `stale`, or the reason why the value is corrupt: never-written, written-later or write-failed.
@@ -50,12 +47,7 @@ export const staleCsv: ReportFormat = {
   },
 };
 
-/**
- * Writes one row for each stale or corrupt read.
- *
- * @param plantedBug - adds a column with this value
- * @throws UserError (`infrastructure`, GONG-E041)
- */
+/** Writes one row for each stale or corrupt read. @throws UserError GONG-E041 */
 export async function writeStaleCsv(
   path: string,
   staleness: Pick<StalenessReport, 'stale' | 'corrupt'> | undefined,

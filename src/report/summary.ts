@@ -37,10 +37,7 @@ export const summary: ReportFormat = {
     writeWhole(path, summaryMarkdown(record, (await measuredRun(record)).staleness)),
 };
 
-/**
- * Formats a run as Markdown for GitHub's job summary. Its size is bounded, whatever the store
- * returned.
- */
+/** Formats a run as Markdown of bounded size for GitHub's job summary. */
 export function summaryMarkdown(record: RunRecord, measuredReads?: StalenessReport): string {
   const sections = [
     headline(record),

@@ -5,11 +5,7 @@ import type { RunRecord } from './record.ts';
 /** A run that writes nothing for this long has died, or is in a long check. */
 const SILENT_MS_MAX = 60_000;
 
-/**
- * Detects a run in progress: one without an outcome that has written recently.
- *
- * @returns the formatted time since its last write; undefined if the run is not in progress
- */
+/** Returns the formatted time since the last write of a run in progress, or else undefined. */
 export async function lastHeardOf({ outcome, paths }: RunRecord): Promise<string | undefined> {
   if (outcome !== undefined) return undefined;
   const changed = await Promise.all(

@@ -36,11 +36,7 @@ export interface CheckFlags extends ReadFlags, PrintFlags {
 /** The analysis options shared by all files of one command. */
 type Common = Omit<AnalysisRequest, 'name' | 'paths'>;
 
-/**
- * Checks files in sequence. An error in one file does not stop the others.
- *
- * @returns the most severe exit code
- */
+/** Checks every file, even after an error, and returns the most severe exit code. */
 export async function checkVerb(files: readonly string[], flags: CheckFlags): Promise<ExitCode> {
   const budget = budgetFlag('--budget', flags.budget);
   const { model, isolation, clockError } = flags;
@@ -120,10 +116,7 @@ async function checkOne(
   }
 }
 
-/**
- * @returns undefined for `auto`
- * @throws UserError (`usage`, GONG-E116) for an unknown engine
- */
+/** Parses `--engine`; `auto` gives undefined. @throws UserError (`usage`, GONG-E116) */
 async function engineFlag(name: string): Promise<EngineName | undefined> {
   if (name === 'auto') return undefined;
   const { ENGINES } = await import('../../../checker/index.ts');

@@ -14,10 +14,7 @@ export interface HistoryNames {
 
 const VERBS = ['check', 'convert', 'stale'];
 
-/**
- * Loads the names from the checker, but only if the command line requests the help of a history
- * command.
- */
+/** Loads the names from the checker, but only if a history command's help is requested. */
 export async function historyNames(argv: readonly string[]): Promise<HistoryNames | undefined> {
   if (!VERBS.some((verb) => argv.includes(verb))) return undefined;
   if (!argv.some((word) => /^(?:-h|--help$|help$)/.test(word))) return undefined;

@@ -59,11 +59,7 @@ export const MAPPINGS: readonly {
   },
 ];
 
-/**
- * `gong explain-format`: describes the history formats and the operations of each model.
- *
- * @throws UserError (`usage`, GONG-E063) for an unknown model
- */
+/** `gong explain-format`. @throws UserError (`usage`, GONG-E063) for an unknown model */
 export function explainFormatVerb(model: string | undefined, flags: ExplainFormatFlags): ExitCode {
   if (model !== undefined) oneOf('gong explain-format', model, MODELS.keys());
   const models = [...MODELS.values()].filter(({ name }) => model === undefined || name === model);

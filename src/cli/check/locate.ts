@@ -3,10 +3,7 @@ import { textAt } from '../../analysis/histories/source.ts';
 import type { RunFacts } from '../../analysis/judge/interpretation.ts';
 import type { Manifest } from '../../results/manifest.ts';
 
-/**
- * The history that a command-line argument refers to. The optional fields are set for run
- * directories.
- */
+/** The history that an argument refers to. The optional fields are set for run directories. */
 export interface Located {
   readonly path: string;
   readonly manifestPath?: string;
@@ -14,10 +11,7 @@ export interface Located {
   readonly run?: RunFacts;
 }
 
-/**
- * Finds the history for an argument and, for a run directory (also in an archive), reads its
- * manifest.
- */
+/** Finds the history for an argument, and reads the manifest if it belongs to a run. */
 export async function locate(
   file: string,
   flags: { readonly model?: string | undefined; readonly isolation?: string | undefined },

@@ -23,11 +23,7 @@ const FIELDS = [
 ];
 const EXAMPLE = '{"fields": {"process": "client", "f": "op"}, "functions": {"SET": "put"}}';
 
-/**
- * Parses a `--mapping` file, which maps a source's names to Gong's.
- *
- * @throws UserError (`usage`, GONG-E264) with line and column
- */
+/** Parses a `--mapping` file. @throws UserError (`usage`, GONG-E264) with line and column */
 export function parseMapping(file: string, text: string): Mapping {
   try {
     const { body } = parseDocument(text, 'jsonc');

@@ -115,8 +115,7 @@ async function printIsolation(
     explain: typeof Explain,
     limit: AbortSignal | undefined,
   ): Promise<string> => {
-    // The model check writes the minimal history and the timeline. The anomaly report then replaces
-    // its Markdown file.
+    // The model check writes the minimal history and timeline; only its Markdown is replaced.
     if (byModel !== undefined) {
       await explain.explainCheck(file, byModel.verdict, {
         ...parts,
@@ -130,10 +129,7 @@ async function printIsolation(
   return worstExit([code, await explained(flags, signal, write)]);
 }
 
-/**
- * Writes the explanation if requested. The verdict is already printed, so an error or interruption
- * cannot affect it.
- */
+/** Writes the explanation if requested. An error here cannot affect the printed verdict. */
 async function explained(
   flags: PrintFlags,
   signal: AbortSignal | undefined,

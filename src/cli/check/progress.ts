@@ -9,10 +9,7 @@ const BAR_COLUMNS = 24;
 const SILENT_NS = 2 * SECOND;
 const EVERY_NS = { terminal: SECOND / 2, log: 10 * SECOND };
 
-/**
- * Reports the progress of a check on stderr: as a live line on a terminal, otherwise as periodic
- * log lines.
- */
+/** Reports a check's progress on stderr, as a live line on a terminal or as log lines. */
 export class CheckProgress implements Disposable {
   readonly #file: string;
   readonly #stream: OutputStream;

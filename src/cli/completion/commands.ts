@@ -31,10 +31,7 @@ const NAME_OR_FILE = /^(?:.* --target|check --model)$/;
 
 type Words = ReadonlyMap<string, readonly string[]>;
 
-/**
- * Lists every command and subcommand of the parser, with the completions of its options and
- * arguments.
- */
+/** Lists every command of the parser with the completions of its options and arguments. */
 export function commandsOf(program: Command, words: Words): readonly KnownCommand[] {
   return described(program, '', words);
 }

@@ -61,10 +61,7 @@ export async function convertVerb(
   }
 }
 
-/**
- * Returns the history inside a directory or archive. On failure it returns the path unchanged, and
- * reading it reports the error.
- */
+/** Finds the history in a directory or archive. Errors are left for the reader to report. */
 function historyAt(file: string): Promise<string> {
   return findHistory(file).then(
     ({ path: found }) => found,

@@ -36,8 +36,7 @@ export async function convertFile(
 ): Promise<Converted> {
   const writer = makeWriter();
   const remarks: string[] = [];
-  // The file writer would report a parse error as a disk error, so the original error is saved
-  // here.
+  // A parse error is saved here, because the file writer would report it as a disk error.
   let failure: unknown;
   const lines = async function* (): AsyncGenerator<string, void, void> {
     try {

@@ -31,10 +31,7 @@ try loop grep -q ' loop$' /proc/devices
 try freezer sh -c "test -e /sys/fs/cgroup/cgroup.freeze || grep -q '^freezer.*1$' /proc/cgroups"
 `;
 
-/**
- * Probes the Docker engine that `gong run --cluster docker` would use, without pulling or building
- * an image.
- */
+/** Probes the Docker engine of `gong run --cluster docker` without building an image. */
 export async function lookAtEngine(): Promise<EngineFacts | EngineFailure> {
   try {
     const engine = await connectEngine();

@@ -41,10 +41,7 @@ async function lookAtDisk(use: DiskFacts['use'], directory: string): Promise<Dis
   return { use, directory, isWritable, freeBytes: bavail * bsize };
 }
 
-/**
- * Reads the open file limit from a child shell. Node has no API for it, and nodes inherit the same
- * limit.
- */
+/** Reads the open file limit that child processes inherit. Node has no API for it. */
 function filesMax(): number | undefined {
   try {
     const said = execFileSync('sh', ['-c', 'ulimit -n'], { encoding: 'utf8' }).trim();

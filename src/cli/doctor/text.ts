@@ -7,10 +7,7 @@ const LOOKS = { ok: 'green', warning: 'yellow', cannot: 'red' } as const;
 /** The width of the status column, including its margins. */
 const INDENT = ' '.repeat(11);
 
-/**
- * Formats one row per check, with the fix below it. Fix commands are never wrapped, so that they
- * can be pasted.
- */
+/** Formats one row per check. Fix commands are never wrapped, so that they can be pasted. */
 export function describeDiagnosis(diagnosis: Diagnosis, stream: OutputStream): string {
   const { machine, containers, systems, ways } = diagnosis;
   const groups = [

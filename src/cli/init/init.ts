@@ -58,12 +58,7 @@ const QUESTIONS = {
   write: 'Request that writes a key?',
 } as const;
 
-/**
- * `gong init`: writes the files for nightly tests and performs a first run.
- *
- * @returns the exit code of the first run
- * @throws UserError (`usage`)
- */
+/** `gong init`: writes the files for nightly tests and returns the exit code of a first run. */
 export async function initVerb(flags: InitFlags): Promise<ExitCode> {
   if (flags.ci !== 'none') oneOf('--ci', flags.ci, Object.keys(WORKFLOWS));
   const answered = await answers(flags).catch((error: unknown) => {
@@ -138,10 +133,7 @@ async function answers(flags: InitFlags): Promise<Answers> {
   };
 }
 
-/**
- * Returns the run options. A store that Gong starts has one node, on a chosen port or on the port
- * of its address.
- */
+/** Returns the run options. A store that Gong starts itself has a single node. */
 function optionsFor(address: string, start: string | undefined): Record<string, string | number> {
   if (!/^https?:\/\//.test(address) || !URL.canParse(address)) {
     throw usageError({

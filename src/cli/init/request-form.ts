@@ -4,10 +4,7 @@ import { usageError } from '../../lib/failure-message.ts';
 export interface RequestForm {
   readonly method: string;
   readonly path: string;
-  /**
-   * For a write, the request body. For a read, the path of the value in the JSON response, such as
-   * `.value`.
-   */
+  /** The body of a write, or the path of the value in a read's JSON response (`.value`). */
   readonly rest: string | undefined;
 }
 
@@ -38,10 +35,7 @@ export function requestForm(flag: '--read' | '--write', text: string): RequestFo
   });
 }
 
-/**
- * Generates a TypeScript template literal that fills in the key and the value. `encode` wraps each
- * inserted expression.
- */
+/** Generates a template literal that fills in key and value, each wrapped by `encode`. */
 export function templateOf(text: string, encode: (expression: string) => string): string {
   const literal = text.replaceAll(/[\\`]|\$\{/g, (found) => `\\${found}`);
   const filled = literal

@@ -7,10 +7,7 @@ const COMMAND = `${WORD}(?:${SPACE}+${WORD})*`;
 const LIST = new RegExp(String.raw`^(?:${COMMAND}${SPACE}*(?:&&|\|\||;|\n)\s*)*(${COMMAND})$`);
 const ASSIGNMENTS = new RegExp(String.raw`^(?:(?=[A-Za-z_]\w*=)${WORD}(?:${SPACE}+|$))*`);
 
-/**
- * Here-documents and substitutions have their own quoting rules, which these patterns do not
- * handle.
- */
+/** The patterns above do not handle the quoting of here-documents and substitutions. */
 const NESTED = /<<|\$[({]|`/;
 
 /** Keywords and built-in commands, which `exec` cannot run. */

@@ -13,12 +13,7 @@ const WIDTH = 640;
 const ROW = 26;
 const EDGE = 10;
 
-/**
- * Draws a dot plot with one row per variant and a line at each median. All rows share a scale that
- * starts at 0.
- *
- * @param last - an extra table row
- */
+/** Draws one row of dots per variant, with its median. `last` is an extra table row. */
 export function dotsOf(
   metric: ComparedMetric,
   rows: readonly DotRow[],
@@ -65,9 +60,7 @@ export function dotsOf(
   </table>`;
 }
 
-/**
- * Draws the ratio of the second variant to the first, with its confidence interval, centred on 1.
- */
+/** Draws the ratio of two variants and its confidence interval, centred on 1. */
 export function intervalOf(ratio: {
   readonly ratio: number | null;
   readonly low: number | null;

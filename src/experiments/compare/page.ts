@@ -39,9 +39,7 @@ export function renderPlotPage(
   return renderHtmlPage({ title, style: STYLE, body });
 }
 
-/**
- * Renders `comparison.html`: a dot plot of all runs and the confidence interval of each difference.
- */
+/** Renders `comparison.html`: all runs as dots, and the interval of each difference. */
 export function comparisonPage(result: ComparisonResult, outcome: SetOutcome): string {
   const { primary, others } = result.report;
   const parts = [primary, ...others].map((one) => {

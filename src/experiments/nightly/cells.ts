@@ -1,15 +1,9 @@
 import type { RunOptions, SuiteConfig, SuiteTarget } from './config/config.ts';
 import type { SimulatedAmount } from './simulated.ts';
 
-/**
- * One combination of target, workload, faults and settings, which a suite runs repeatedly with
- * different seeds.
- */
+/** One combination of target, workload, faults and settings in a suite. */
 export interface Cell {
-  /**
-   * An id such as `store register kill a=b`. It is stable across nightly runs, so that earlier
-   * results can be found.
-   */
+  /** An id such as `store register kill a=b`, which is stable across nightly runs. */
   readonly id: string;
   /** The target's name in reports. */
   readonly target: string;
@@ -29,11 +23,7 @@ export interface TargetDefaults {
   readonly nemeses: readonly string[];
 }
 
-/**
- * Expands a suite into combinations, ordered by target, workload, faults and settings.
- *
- * @param defaultsOf - called if the suite lists no workloads or no faults
- */
+/** Expands a suite into combinations. `defaultsOf` supplies omitted workloads and faults. */
 export async function cellsOf(
   suite: SuiteConfig,
   defaultsOf: (options: CellOptions) => Promise<TargetDefaults>,

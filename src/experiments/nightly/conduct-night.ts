@@ -122,10 +122,7 @@ export async function conductNight(options: NightOptions): Promise<SavedNight> {
   return { folder, result: await finish(result, { ...options, folder, log, end }) };
 }
 
-/**
- * Deletes old results and saves the reports. A failed step is added to the returned result as a
- * reason.
- */
+/** Deletes old results and saves the reports. An error becomes a reason in the result. */
 async function finish(
   result: NightResult,
   options: NightOptions & {

@@ -28,10 +28,7 @@ const killsAll = ({ faults }: Traits): boolean => faults.includes('kill:all');
 const isolatesLeader = ({ faults, nodes }: Traits): boolean =>
   nodes >= 3 && faults.some((word) => /^partition(:leader(-minority)?)?$/.test(word));
 
-/**
- * Maps each bug of the reference node that needs no fault to a test for the combinations that it
- * affects.
- */
+/** The bugs of the reference node that need no fault, and the combinations they affect. */
 const FAULT_FREE_BUGS: Readonly<Record<string, (traits: Traits) => boolean>> = {
   'lock-granted-while-held': hasLocks,
   'lock-released-by-others': hasLocks,
@@ -40,10 +37,7 @@ const FAULT_FREE_BUGS: Readonly<Record<string, (traits: Traits) => boolean>> = {
     nodes > 1 && workload.functions.some((f) => f === 'incr' || f === 'enqueue'),
 };
 
-/**
- * Bugs of the reference node that need a fault. Even a suitable combination misses them in some
- * runs.
- */
+/** The bugs of the reference node that need a fault. Some runs miss them by chance. */
 const FAULT_BUGS: Readonly<Record<string, (traits: Traits) => boolean>> = {
   'stale-leader-read': (traits) =>
     isolatesLeader(traits) && traits.confirmsReads && hasReads(traits.workload),
@@ -66,19 +60,14 @@ const SIMULATED_BUGS = [
 ];
 const SIMULATED_READ_BUGS = ['read-by-earlier-round', 'read-before-own-commit'];
 
-/**
- * A suitable combination can miss these bugs, because they need a well-timed fault or many seeds.
- */
+/** The bugs that a run can miss, because they need a well-timed fault or many seeds. */
 const ELUSIVE_BUGS: ReadonlySet<string> = new Set([
   ...Object.keys(FAULT_BUGS),
   'leader-counts-unsynced',
   'truncate-on-old-append',
 ]);
 
-/**
- * Lists the planted bugs that can have an effect with the workload, faults and options of a
- * combination.
- */
+/** Lists the planted bugs that can have an effect on a combination. */
 export function listPlantedBugs(options: CellOptions, config: RunConfig): readonly string[] {
   const { workload, nodes, readMode, readFrom, target, endpoints, isInContainers } = config;
   const ofClients = listClientBugs(config);
@@ -130,8 +119,7 @@ export function chooseControl(
   const controls = past.filter(({ purpose }) => purpose === 'control');
   const lastOfPair = new Map(controls.map((run, i) => [`${run.cell} ${run.plantedBug}`, i]));
   const lastOfBug = new Map(controls.map(({ plantedBug }, i) => [plantedBug, i]));
-  // A nightly run that detects no planted bug fails, so it starts with a bug that does not depend
-  // on luck.
+  // Detecting no planted bug is a failure, so the first bug must not depend on luck.
   const found = controls.filter((run) => run.night === night && run.exit === 1);
   const hasFoundOne = ({ simulated }: Cell): boolean =>
     found.some(({ seeds }) => (seeds === undefined) === (simulated === undefined));

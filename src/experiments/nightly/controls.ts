@@ -26,10 +26,7 @@ export function whyBlind(tonight: Caught, earlier: Caught): string | undefined {
   );
 }
 
-/**
- * Returns true if the share of detected planted bugs is significantly lower than in earlier nightly
- * runs.
- */
+/** Returns true if the detection rate is significantly lower than in earlier nightly runs. */
 export function isSignificantlyFewer(tonight: Caught, earlier: Caught): boolean {
   return chanceOfFewer(tonight, earlier) < LEVEL;
 }
@@ -62,15 +59,10 @@ function logChoose(n: number, k: number): number {
   return sum;
 }
 
-/**
- * The number of search runs per self-test run. A self-test takes only seconds, because it stops at
- * the first violation.
- */
+/** Search runs per self-test. A self-test is short, because it stops at the first violation. */
 const RUNS_PER_CONTROL = 3;
 
-/**
- * Returns true if a self-test is due: after the first search run, and then at regular intervals.
- */
+/** A self-test is due after the first search run, and then at regular intervals. */
 export function isControlDue(searches: number, controls: number): boolean {
   return controls * RUNS_PER_CONTROL < searches;
 }

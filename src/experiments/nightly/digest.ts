@@ -11,10 +11,7 @@ const PROXY_HINT = '; behind a proxy, check HTTPS_PROXY, HTTP_PROXY and NO_PROXY
 const FINDINGS_TOLD = 4;
 const LENGTH_MAX = 200;
 
-/**
- * Posts the digest of a nightly run to a chat webhook. It never throws, so that a failed post
- * cannot fail the run.
- */
+/** Posts the digest of a nightly run to a chat. It never throws, so it cannot fail the run. */
 export type SendDigest = (result: NightResult) => Promise<void>;
 
 /**
@@ -87,10 +84,7 @@ function jobPage(): string | undefined {
     : `${env['GITHUB_SERVER_URL']}/${env['GITHUB_REPOSITORY']}/actions/runs/${run}`;
 }
 
-/**
- * Quotes text as inline code without angle brackets, so that chats do not interpret `<!channel>`,
- * `@all` or links.
- */
+/** Quotes text so that chats do not interpret `<!channel>`, `@all` or links in it. */
 function quote(text: string): string {
   const plain = printable(shortened(text, LENGTH_MAX));
   return `\`${plain.replaceAll('<', '‹').replaceAll('>', '›').replaceAll('`', "'")}\``;

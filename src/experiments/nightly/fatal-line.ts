@@ -11,11 +11,7 @@ const FATAL = /\b(fatal|panic|panicked)\b|\bassert(ion)?\b.*\bfail|^Exception in
 const TRAILER =
   /^(Aborted|exit status \d+|note: run with|stack backtrace:|\s*\.\.\. \d+ more|\s*[\]}]\s*$)/;
 
-/**
- * Picks the line that names the cause of a crash, for targets that do not identify it themselves.
- *
- * @param lines - the last lines of the node's log, without stack frames
- */
+/** Picks the cause of a crash from the last lines of a node's log, without stack frames. */
 export function findFatalLine(lines: readonly string[]): string | undefined {
   if (NODE_TRAILER.test(lines.at(-1) ?? '')) {
     const caret = lines.findLastIndex((line) => CARET.test(line));

@@ -20,10 +20,7 @@ export interface NightSource {
   readonly isNamed: boolean;
 }
 
-/**
- * Finds nightly runs in a directory, which may be a nightly run, a results directory or an ancestor
- * of several.
- */
+/** Finds the nightly runs in or below a directory. */
 export function findNights(directory: string): readonly NightSource[] {
   if (existsSync(path.join(directory, RESULT)) || isUnfinishedNight(directory)) {
     return [{ ...sourceOfNight(directory), isNamed: true }];
@@ -67,15 +64,11 @@ function holdsNights(directory: string): boolean {
   return path.basename(directory) === NIGHTS && listReported(directory).length > 0;
 }
 
-/**
- * Returns the latest nightly run of each suite that this machine started, finished or not, newest
- * first.
- */
+/** Returns the latest nightly run of each suite, finished or not, newest first. */
 function findLatest(nights: string): readonly string[] {
   const lines = readLogLines(path.join(nights, LOG));
   const merged = new Set(lines.flatMap((line) => (line.type === 'merged' ? line.shards : [])));
-  // A merged log also lists the nightly runs of other machines. CI artifacts omit empty
-  // directories.
+  // A merged log also lists other machines' runs. CI artifacts omit empty directories.
   const begun = lines
     .flatMap(({ type, night }) => (type === 'begin' ? [night] : []))
     .filter((night) => !merged.has(night) || existsSync(path.join(nights, night)));
@@ -84,10 +77,7 @@ function findLatest(nights: string): readonly string[] {
   return [...Map.groupBy(newestFirst, suiteOfNight).values()].flatMap((own) => own.slice(0, 1));
 }
 
-/**
- * Extracts the suite from the name of a nightly run: `<utc>-<suite>`, plus `-<index>-of-<count>`
- * for a shard.
- */
+/** Extracts the suite from `<utc>-<suite>` or `<utc>-<suite>-<index>-of-<count>`. */
 export function suiteOfNight(night: string): string {
   return night.replace(/^\d{8}T\d{6}Z-/, '').replace(/-\d+-of-\d+$/, '');
 }

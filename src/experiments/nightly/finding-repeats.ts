@@ -38,10 +38,7 @@ export class FindingRepeats {
   readonly #runs: () => readonly PastRun[];
   readonly #failed = new Map<string, FailedRun>();
 
-  /**
-   * @param parts.folder - receives the schedule files that the reproduction commands name
-   * @param parts.runs - returns the runs of this nightly run so far
-   */
+  /** `folder` receives the schedule files, and `runs` returns the runs so far. */
   constructor(parts: {
     readonly cells: readonly Cell[];
     readonly folder: string;
@@ -66,11 +63,7 @@ export class FindingRepeats {
     return { ...(await repeatWith(failed, next.attempt)), isKnown: next.known !== undefined };
   }
 
-  /**
-   * Returns the best reproduction, or undefined if the run's directory no longer exists.
-   *
-   * @throws UserError (`infrastructure`, GONG-E041)
-   */
+  /** Returns the best reproduction if the run still exists. @throws UserError GONG-E041 */
   async best(finding: string): Promise<(Repeat & { readonly tried: Tried }) | undefined> {
     const failed = await this.#failedRun(finding);
     if (failed === undefined) return undefined;

@@ -19,10 +19,7 @@ export function findingsOf(runs: readonly PastRun[]): readonly Finding[] {
     .toSorted((a, b) => b.runs.length - a.runs.length);
 }
 
-/**
- * Maps each symptom to its possible causes. One defect can show as a cause in some runs and as a
- * symptom in others.
- */
+/** The possible causes of each symptom. One defect can appear as either in different runs. */
 const CAUSES: Partial<Record<AnomalyKind, readonly AnomalyKind[]>> = {
   'lost-update': ['lost-write'],
   'stale-or-lost': ['lost-write', 'lost-update', 'stale-read'],
@@ -35,10 +32,7 @@ function moreSpecific(run: PastRun, searches: readonly PastRun[]): PastRun | und
     .find((found) => found !== undefined);
 }
 
-/**
- * @param violation.isolation - the violated isolation level; undefined for a violation of
- *   linearizability
- */
+/** Names a violation. `isolation` is undefined for a violation of linearizability. */
 export function nameViolation(violation: {
   readonly target: string;
   readonly workload: string;

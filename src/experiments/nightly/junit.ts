@@ -5,10 +5,7 @@ import { outcomeSuite } from '../outcome/render.ts';
 import type { NightResult } from './result.ts';
 import { describeCrashes, describePrograms } from './text.ts';
 
-/**
- * Formats a nightly run as JUnit XML, with test cases for its reasons, findings, combinations and
- * self-tests.
- */
+/** Formats the reasons, findings, combinations and self-tests of a nightly run as JUnit XML. */
 export function nightJunit(result: NightResult): string {
   const { suite, startedAt, night, exit } = result;
   const facts = {

@@ -104,10 +104,7 @@ function readMerges(folders: readonly string[]): readonly MergeMark[] {
     .filter((line) => line.type === 'merged');
 }
 
-/**
- * A machine that has a log but started no nightly run yields no shard, so its shard is reported as
- * missing.
- */
+/** A machine that started no nightly run yields no shard, which then counts as missing. */
 function readShards(
   directories: readonly string[],
   sources: readonly NightSource[],

@@ -62,9 +62,7 @@ export interface PastRun {
   readonly version: string;
 }
 
-/**
- * Marks the start or end of a nightly run. A run without an end mark was killed and can be resumed.
- */
+/** The start or end of a nightly run. A run without an end mark can be resumed. */
 export interface NightMark {
   readonly type: 'begin' | 'end';
   readonly night: string;
@@ -112,11 +110,7 @@ export class NightLog {
     return this.#lines.filter((line) => line.type !== 'run' && line.type !== 'merged');
   }
 
-  /**
-   * Appends the lines of other machines' logs, without duplicates.
-   *
-   * @throws UserError (`infrastructure`, GONG-E041)
-   */
+  /** Appends other machines' logs, without duplicates. @throws UserError GONG-E041 */
   takeFrom(others: readonly string[]): void {
     const known = new Set(textLinesOf(this.#path));
     for (const line of others.flatMap(textLinesOf)) {
@@ -126,9 +120,7 @@ export class NightLog {
     }
   }
 
-  /**
-   * @throws UserError (`infrastructure`, GONG-E041) if the write fails; the line stays in memory
-   */
+  /** @throws UserError GONG-E041 if the write fails; the line still stays in memory */
   add(line: NightLine): void {
     this.#lines.push(line);
     if (line.type === 'merged') this.#merge(line);

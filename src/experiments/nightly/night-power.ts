@@ -21,8 +21,7 @@ export interface NightPower {
 
 /** @param earlier - the runs of earlier nightly runs of the same suite */
 export function measurePower(tonight: readonly PastRun[], earlier: readonly PastRun[]): NightPower {
-  // Earlier versions ran node bugs with other flags than the suite's, so those runs are not
-  // comparable.
+  // Earlier versions ran node bugs with other flags, so those runs are not comparable.
   const comparable = earlier.filter((run) => run.plantedIn !== undefined || isInClient(run));
   const hasFinding = tonight.some(
     ({ purpose, finding }) => purpose === 'search' && finding !== undefined,
@@ -47,8 +46,7 @@ function explainBlindness(
   const isInNode = (run: PastRun): boolean => !isSimulated(run) && !isInClient(run);
   const compare = (isOfGroup: (run: PastRun) => boolean): string | undefined =>
     whyBlind(countCaught(tonight.filter(isOfGroup)), countCaught(earlier.filter(isOfGroup)));
-  // Node bugs are harder to detect than client bugs. If they were pooled, a different mix would
-  // look like a drop.
+  // Node bugs are harder to detect. Pooled with client bugs, a new mix would look like a drop.
   const hasFoundReal = countCaught(tonight.filter((run) => !isSimulated(run))).found > 0;
   const groups = hasFoundReal
     ? [isInClient, isInNode].filter((isOfGroup) => {
@@ -59,9 +57,7 @@ function explainBlindness(
   return [...groups, isSimulated].map(compare).find((why) => why !== undefined);
 }
 
-/**
- * Returns true if the store crashed in a self-test run whose planted bug cannot explain a crash.
- */
+/** Returns true if the store crashed in a self-test whose planted bug cannot explain a crash. */
 export function isStoreCrash(run: PastRun): boolean {
   return isInClient(run) && (run.exit === EXIT.nodeCrashed || run.crash !== undefined);
 }

@@ -48,20 +48,11 @@ export interface NightParts {
   readonly say: (text: string) => void;
 }
 
-/**
- * Schedules runs until the time budget is spent. The runs so far are read from the log, so the
- * scheduler can resume.
- */
+/** Schedules runs until the budget is spent. It reads past runs from the log, so it can resume. */
 export class Night {
-  /**
-   * The passed runs and self-tests whose target or settings changed before the nightly run was
-   * resumed.
-   */
+  /** The passed runs and self-tests whose target or settings changed before a resume. */
   readonly superseded: ReadonlySet<PastRun>;
-  /**
-   * Failures from before a change of the target. They count for the result but not against the
-   * budget.
-   */
+  /** Failures from before a target changed. They count, but not against the budget. */
   readonly #carriedOver: ReadonlySet<PastRun>;
   readonly #options: NightParts;
   readonly #repeats: FindingRepeats;
@@ -128,10 +119,7 @@ export class Night {
     return this.runs.reduce((sum, run) => sum + (this.#carriedOver.has(run) ? 0 : run.seconds), 0);
   }
 
-  /**
-   * Estimates a job's duration from the longest similar run so far, or from its configured
-   * duration.
-   */
+  /** Estimates a job's duration from the longest similar run or its configured duration. */
   #expectedS({ cell, purpose }: Pick<Job, 'cell' | 'purpose'>): number {
     const isSimulated = cell.simulated !== undefined;
     const known = this.runs
@@ -172,9 +160,7 @@ export class Night {
     return `${this.#options.seeds}-${this.runs.length + this.superseded.size + 1}`;
   }
 
-  /**
-   * A crash in a self-test run is a failure only if an ordinary run with the same seed crashes too.
-   */
+  /** A crash in a self-test counts only if an ordinary run with the same seed crashes too. */
   #confirmCrash(): Job | undefined {
     const last = this.runs.at(-1);
     if (last === undefined || !isStoreCrash(last)) return undefined;
@@ -184,10 +170,7 @@ export class Night {
     );
   }
 
-  /**
-   * A good suite can miss one planted bug by chance, so more are tried before the nightly run
-   * fails.
-   */
+  /** A suite can miss one planted bug by chance, so more are tried before it fails. */
   #confirmBlindness(): Job | undefined {
     const real = this.runs.filter(({ seeds }) => seeds === undefined);
     const { blind } = measurePower(real, []);
@@ -230,10 +213,7 @@ export class Night {
     return { cell, seed, purpose: 'control', words, why, marks };
   }
 
-  /**
-   * Returns the next attempt to reproduce a finding, because a finding is most useful with a
-   * reproduction.
-   */
+  /** Returns the next attempt to reproduce a finding. */
   async #nextRepeat(cells: readonly Cell[]): Promise<Job | undefined> {
     const spentS = this.runs
       .filter(({ purpose }) => purpose === 'repeat')
@@ -255,10 +235,7 @@ export class Night {
     return undefined;
   }
 
-  /**
-   * Returns true if the combinations that have not run yet fit the budget now, but not after one
-   * more run.
-   */
+  /** Returns true if the remaining combinations fit the budget now, but not after one more run. */
   #isLastChanceToCover(cells: readonly Cell[]): boolean {
     const ran = new Set(this.runs.map(({ cell }) => cell));
     const waiting = cells.filter(({ id }) => !ran.has(id));

@@ -6,12 +6,7 @@ import { type NightSource, suiteOfNight } from './find-nights.ts';
 import { joinNights } from './join-nights.ts';
 import { readShard } from './read-shard.ts';
 
-/**
- * Rejects a merge that would hide the unreported failure of another suite. A merge covers only one
- * suite.
- *
- * @throws UserError (`usage`, GONG-E561)
- */
+/** Rejects a merge that would hide another suite's failure. @throws UserError GONG-E561 */
 export function refuseFailedSuites(
   sources: readonly NightSource[],
   merges: readonly MergeMark[],

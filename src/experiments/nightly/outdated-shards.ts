@@ -1,10 +1,7 @@
 import type { MergeMark } from './night-log.ts';
 import type { ShardNight } from './read-shard.ts';
 
-/**
- * The shards of one nightly run start within this time, which is half the period of a daily
- * schedule.
- */
+/** The shards of one nightly run start within this time, which is half of a daily period. */
 const SAME_NIGHT_MS = 12 * 3600 * 1000;
 
 /**

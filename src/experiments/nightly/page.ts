@@ -14,12 +14,7 @@ import { describeCrashes, describePower, describePrograms } from './text.ts';
 const NIGHTS_SHOWN = 60;
 const RUNS_SHOWN = 20;
 
-/**
- * Renders a nightly run as HTML: its findings with links to run reports, and the trend of earlier
- * runs.
- *
- * @param folder - the directory of the page, which links are relative to
- */
+/** Renders the findings and the trend of a nightly run. Links are relative to `folder`. */
 export function nightPage(result: NightResult, log: NightLog, folder: string): string {
   const { suite, startedAt, exit, findings, cells, problems } = result;
   const title = `${suite}, ${startedAt.slice(0, 10)}`;

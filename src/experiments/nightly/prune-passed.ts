@@ -2,12 +2,7 @@ import { readFile, rm } from 'node:fs/promises';
 import { runPaths } from '../../results/paths.ts';
 import { writeWhole } from '../../results/whole-file.ts';
 
-/**
- * Deletes the large files of a passed run. Only its statistics, verdict and outcome are needed
- * later.
- *
- * @throws UserError (`infrastructure`, GONG-E041)
- */
+/** Deletes the large files of a passed run, keeping its statistics, verdict and outcome. */
 export async function shrinkPassed(directory: string): Promise<void> {
   const { history, cluster, opsCsv, staleCsv, report, logsDir, archiveDir } = runPaths(directory);
   // Run listings read the outcome from the last line of the cluster log.

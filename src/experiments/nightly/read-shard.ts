@@ -19,10 +19,7 @@ export interface ShardNight {
   readonly result: ShardResult;
   /** The time of the shard's last log line. */
   readonly endedAt: string;
-  /**
-   * The start times of this shard's earlier nightly runs, except those that this one retries or
-   * continues.
-   */
+  /** The start times of this shard's earlier runs, except those that this run retries. */
   readonly earlierStarts: readonly string[];
   /** The digest of each target, as of its last run. */
   readonly builds: ReadonlyMap<string, string>;
@@ -122,10 +119,7 @@ function isNightName(night: string): boolean {
   return /^\d{8}T\d{6}Z-/.test(night) && path.basename(night) === night;
 }
 
-/**
- * A nightly run that was interrupted, resumed and then killed has a report that lacks its later
- * runs.
- */
+/** A run that was interrupted, resumed and killed has a report without its later results. */
 function isCurrent(
   { cells, supersededRuns = 0 }: StoredResult,
   runs: readonly PastRun[],
@@ -156,10 +150,7 @@ function rebuild(mark: NightMark, runs: readonly PastRun[]): ShardResult {
   return { ...result, problems, combinations: [] };
 }
 
-/**
- * Re-evaluates results of earlier versions from the log, because they considered only the last run
- * of each combination.
- */
+/** Re-evaluates old results from the log. Old versions used only each combination's last run. */
 function withOutcome(stored: StoredResult, runs: readonly PastRun[]): ShardResult {
   const { reasons, excused = [], blind, cells } = stored;
   const decided =

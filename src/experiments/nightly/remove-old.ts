@@ -8,9 +8,7 @@ const DAY_MS = 24 * 3600 * 1000;
 /** The name pattern of run directories. Nothing else is ever deleted. */
 const NAME = /^\d{8}T\d{6}Z-[\w.-]+$/;
 
-/**
- * Parses a retention time such as `30d` into milliseconds. @throws UserError (`usage`, GONG-E062)
- */
+/** Parses a retention time such as `30d` into milliseconds. @throws UserError GONG-E062 */
 export function keepFlag(text: string): number {
   const days = Number(/^(\d+)d$/.exec(text)?.[1]);
   if (days > 0) return days * DAY_MS;

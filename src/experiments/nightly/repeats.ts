@@ -1,6 +1,4 @@
-/**
- * An attempt to reproduce a violation with a subset of its run's faults, which are numbered from 1.
- */
+/** An attempt to reproduce a violation with some of its run's faults, numbered from 1. */
 export interface Attempt {
   /** The key of the attempt in the log, such as `with faults 1, 4 of its 5`. */
   readonly name: string;

@@ -21,10 +21,7 @@ export interface NightResult extends SetOutcome, NightPower {
   /** All combinations of the suite, including those of other shards. */
   readonly combinations?: readonly string[];
   readonly simulated?: readonly SimulatedRun[];
-  /**
-   * The number of passed search runs that no longer count, because the target changed before a
-   * resume.
-   */
+  /** The number of passed search runs that no longer count because the target changed. */
   readonly supersededRuns?: number;
   /** The version of each system that was tested. */
   readonly programs?: readonly TargetProgram[];
@@ -36,9 +33,7 @@ export interface Shard {
   readonly count: number;
 }
 
-/**
- * The result of a simulated run, which is byte-identical on every machine that runs the same seeds.
- */
+/** The result of a simulated run, which is identical on every machine for the same seeds. */
 export interface SimulatedRun {
   readonly cell: string;
   readonly seeds: string;
@@ -55,9 +50,7 @@ export interface NightFinding {
   /** The explanation of the finding, from the first run that had it. */
   readonly sentence: string | null;
   readonly runs: readonly PastRun[];
-  /**
-   * The command that reproduces the finding most reliably; null if its run directory was deleted.
-   */
+  /** The most reliable reproduction command; null if the run directory was deleted. */
   readonly again: {
     readonly command: string;
     /** The name of the attempt, such as `without faults`. */
@@ -170,10 +163,7 @@ export function withWorstRun(cell: NightCell, { reasons }: SetOutcome): NightCel
   return { ...cell, exit, why: isFinding || text === '' ? null : text };
 }
 
-/**
- * Lists the simulated runs in suite order, so that the output does not depend on the execution
- * order.
- */
+/** Lists the simulated runs in suite order, independent of the execution order. */
 function simulatedRuns(
   searches: readonly PastRun[],
   combinations: readonly string[],

@@ -34,9 +34,7 @@ export interface JobResult {
 /** Executes a job. The signal interrupts the run, which still reports its result. */
 export type RunJob = (job: Job, signal: AbortSignal) => Promise<JobResult>;
 
-/**
- * Executes each job in a child process. Only search runs and store crashes keep their directories.
- */
+/** Runs each job in a child process. Only searches and store crashes keep their directories. */
 export function childRunner(where: {
   readonly resultsDir: string;
   readonly suite: string;

@@ -25,11 +25,7 @@ export async function makeNightDirectory(directory: string): Promise<void> {
   }
 }
 
-/**
- * Writes all report files of a nightly run.
- *
- * @throws UserError (`infrastructure`, GONG-E041)
- */
+/** Writes all report files of a nightly run. @throws UserError GONG-E041 */
 export async function saveNight(folder: string, result: NightResult, log: NightLog): Promise<void> {
   const files = {
     'night.json': jsonText(result),
@@ -46,10 +42,7 @@ function jsonText(value: unknown): string {
   return `${JSON.stringify(value, null, 2)}\n`;
 }
 
-/**
- * Writes to standard error, and defuses `##[command]`, which GitHub's runner obeys anywhere in a
- * line.
- */
+/** Writes to stderr, and defuses `##[command]`, which GitHub's runner obeys anywhere. */
 export function printProgress(text: string): void {
   process.stderr.write(text.replaceAll('##[', '## ['));
 }

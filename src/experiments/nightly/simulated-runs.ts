@@ -4,10 +4,7 @@ import { seedRanges } from './simulated.ts';
 import type { HuntJson } from '../../sim/search/text.ts';
 import { type ChildRun, describeFirstError } from './child-run.ts';
 
-/**
- * Returns the next seed range that this combination has not searched yet, or undefined if all are
- * done.
- */
+/** Returns the next seed range that a combination has not searched yet, if any. */
 export function nextSeeds(
   cell: Cell,
   night: string,

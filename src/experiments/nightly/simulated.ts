@@ -7,10 +7,7 @@ const SEED_S = 60;
 const SEED_S_MIN = 10;
 /** The limit keeps a simulated run about as short as a real run. */
 const SEEDS_PER_RUN_MAX = 10;
-/**
- * The default simulated time as a multiple of the budget. Simulating it takes at most a tenth of
- * the budget.
- */
+/** The default simulated time per budget. Simulating it takes at most a tenth of the budget. */
 const TIMES_BUDGET = 5;
 /** Simulated seconds per real second on a slow machine. */
 const SPEED = 40;

@@ -164,10 +164,7 @@ export function secondsOf({
   return (parseDuration(String(duration)) ?? 0) / SECOND + OVERHEAD_S;
 }
 
-/**
- * @returns the error if the target cannot run this workload or fault
- * @throws UserError (`usage`) for any other mistake in the options
- */
+/** Returns the error for an unsupported workload or fault, and throws any other error. */
 async function checkOptions(options: CellOptions): Promise<RunConfig | UserError> {
   try {
     const flags = flagsOf(options);

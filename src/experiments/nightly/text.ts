@@ -12,9 +12,7 @@ const RUNS_TOLD = 5;
 const CELLS_TOLD = 200;
 const PROBLEMS_TOLD = 50;
 
-/**
- * Formats a nightly run as Markdown for GitHub's job summary. It is also printed to the terminal.
- */
+/** Formats a nightly run as Markdown for GitHub's job summary and the terminal. */
 export function nightMarkdown(result: NightResult): string {
   const sections = [
     headline(result),
@@ -45,10 +43,7 @@ function headline(result: NightResult): readonly string[] {
   ];
 }
 
-/**
- * Returns one line for each store crash in a self-test run. The lines are also JUnit test case
- * names.
- */
+/** Describes each store crash in a self-test. The lines are also JUnit test case names. */
 export function describeCrashes({ controlCrashes = [] }: NightResult): readonly string[] {
   return controlCrashes.map(
     ({ cell, seed, crash = 'a node crashed', directory = 'no directory' }) =>

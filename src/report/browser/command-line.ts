@@ -1,9 +1,6 @@
 import { button, h } from './dom.ts';
 
-/**
- * Renders a command with a copy button. If the browser denies clipboard access, the button only
- * selects the text.
- */
+/** Renders a command with a copy button, which only selects it without clipboard access. */
 export function commandLine(command: string): HTMLElement {
   const code = h('code', {}, command);
   const copy = button('Copy', `Copy the command: ${command.slice(0, 80)}`, () => {

@@ -15,10 +15,7 @@ export interface PageData {
   readonly facts: readonly string[];
   /** The standard questions about a violation, with answers; empty if the run has no violation. */
   readonly answers: readonly Answer[];
-  /**
-   * The isolation report of a transaction run. It is the only markup in the data, and its text is
-   * already escaped.
-   */
+  /** The isolation report. It is the only markup in the data and is already escaped. */
   readonly isolationHtml?: string;
   readonly violations: readonly Violation[];
   /** The number of failed keys that `violations` omits. */
@@ -245,9 +242,7 @@ export interface PageOperation {
   /** The node that received the request, and the node that served it if different. */
   readonly node: string;
   readonly outcome: (typeof OUTCOMES)[number];
-  /**
-   * The history positions of the invocation and the completion. `end` is null without a completion.
-   */
+  /** The history positions of the invocation and of the completion, if there is one. */
   readonly begin: number;
   readonly end: number | null;
   readonly beginNs: number | null;

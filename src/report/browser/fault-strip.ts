@@ -6,10 +6,7 @@ import { isDark } from './theme.ts';
 const ROW_HEIGHT = 24;
 const LABEL_MIN = 26;
 
-/**
- * The row of fault labels above the charts. Each label spans its fault's duration and links to its
- * details.
- */
+/** The row of fault labels above the charts. Each label links to the fault's details. */
 export class FaultStrip {
   readonly element: HTMLElement;
   readonly #links: ReadonlyMap<PageFault, HTMLElement>;

@@ -11,9 +11,7 @@ import { colour } from './theme.ts';
 const HEIGHT = 300;
 const SAID = { ok: 'ok', fail: 'failed', info: 'outcome unknown' } as const;
 
-/**
- * Draws latency over time on a logarithmic axis, as points or as a density, with quantile lines.
- */
+/** Draws latency over time on a logarithmic axis, as points or a density, with quantiles. */
 export function latencyChart(charts: Charts, all: readonly Charts[]): TimeChart | undefined {
   const { functions, points, density, quantiles } = charts;
   if (functions.length === 0) return undefined;

@@ -14,11 +14,7 @@ export function clipped(plot: uPlot, draw: () => void): void {
   ctx.restore();
 }
 
-/**
- * Returns the index of the point under the cursor, if any.
- *
- * @param heightUs - the value of each point on the logarithmic axis
- */
+/** Returns the index of the point under the cursor. `heightUs` holds the y values. */
 export function nearestPoint(
   plot: uPlot,
   timeUs: readonly number[],

@@ -161,10 +161,7 @@ function lanesOf(
   return lanes;
 }
 
-/**
- * Returns the position at which each bar ends. An operation with unknown outcome extends to its
- * client's next invocation, or to the end.
- */
+/** Returns where each bar ends. An unknown outcome lasts until the client's next invocation. */
 function closingsOf(operations: readonly PageOperation[]): ReadonlyMap<PageOperation, number> {
   const closings = new Map<PageOperation, number>();
   for (const own of Map.groupBy(operations, ({ client }) => client).values()) {

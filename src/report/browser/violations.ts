@@ -7,10 +7,7 @@ import { fittingStep } from './timeline-layout.ts';
 /** Each zoom level doubles the event spacing. */
 const ZOOM_MAX = 5;
 
-/**
- * Renders the history around each failed key, one key at a time. Returns undefined if no key
- * failed.
- */
+/** Renders the history around each failed key; undefined if no key failed. */
 export function violations({
   violations: all,
   violationsLeftOut,
@@ -154,9 +151,7 @@ class ViolationView {
     if (isCentred || !isSeen) scroll.scrollLeft = end - scroll.clientWidth * 0.75;
   }
 
-  /**
-   * Shows the operation that a fragment such as `#line-2627` names, under whichever key it appears.
-   */
+  /** Shows the operation that a URL fragment such as `#line-2627` names. */
   #followAddress(): void {
     const line = Number(/^#line-(\d+)$/.exec(location.hash)?.[1]);
     if (!Number.isInteger(line)) return;

@@ -136,11 +136,7 @@ async function writeExplanation(
   }
 }
 
-/**
- * Writes the history of each key atomically, and passes all events to the counterexamples.
- *
- * @returns false if it was interrupted and wrote nothing
- */
+/** Writes each key's history atomically and feeds the counterexamples; false if interrupted. */
 async function writeHistories(
   { history, failureDir }: RunPaths,
   files: ReadonlyMap<string | null, string>,
@@ -169,10 +165,7 @@ async function writeHistories(
   return true;
 }
 
-/**
- * Yields the events up to the first malformed line. The checked part of the history has no such
- * line.
- */
+/** Yields the events up to the first malformed line, which the check never reached. */
 async function* chunksOf(
   history: string,
   reading?: Reading,

@@ -9,10 +9,7 @@ export interface PageBundle {
 
 let made: Promise<PageBundle> | undefined;
 
-/**
- * Returns the bundle. A clone builds it on first use, and the published package includes it
- * (src/dev/build).
- */
+/** A clone builds the bundle on first use. The published package includes it (src/dev/build). */
 export async function pageBundle(): Promise<PageBundle> {
   made ??= bundlePage();
   return made;

@@ -41,8 +41,7 @@ export async function chartsOf(
     endNs: isCounted ? Math.max(endNs, statistics.endNs) : endNs,
     functions: drawn.functions.map((f) => told(f, 40)),
     nodes: lanes.map(({ node }) => node),
-    // Fault records are written at the end of a run. Until then, only the times in the history are
-    // known.
+    // Fault records are written when a run ends. Until then, only the history has the times.
     faults:
       record.faults.length > 0 ? faultsOf(record) : faults.map((span) => spanned(span, endNs)),
     quantiles: statistics === undefined ? null : quantilesOf(statistics),

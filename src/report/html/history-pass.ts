@@ -18,10 +18,7 @@ export interface HistoryPass {
   readonly cells: OperationCells;
   readonly violations: readonly Violation[];
   readonly faults: readonly FaultSpan[];
-  /**
-   * Whether other operations saw the write that the stalest read missed; undefined without a stale
-   * read.
-   */
+  /** Whether other operations saw the write that the stalest read missed. */
   readonly fateOfMissedWrite: string | undefined;
   /** The reason if only part of the history could be read. */
   readonly problem: string | undefined;

@@ -17,10 +17,7 @@ const ENTITIES: Readonly<Record<string, string>> = {
   "'": '&#39;',
 };
 
-/**
- * A template tag that escapes every interpolated value except `Html`, because recorded data is
- * untrusted.
- */
+/** A template tag that escapes every value except `Html`, because recorded data is untrusted. */
 export function html(strings: TemplateStringsArray, ...parts: readonly Part[]): Html {
   return new Html(strings.map((text, i) => text + textOf(parts[i])).join(''));
 }

@@ -16,11 +16,7 @@ export const reportPage: ReportFormat = {
   },
 };
 
-/**
- * Renders the report page, and returns the reason if it is incomplete.
- *
- * @param changes - overrides of the page data, for example for a run in progress
- */
+/** Renders the report page. `changes` overrides its data, and `problem` explains missing data. */
 export async function pageOf(
   record: RunRecord,
   usualSettings: ReportOptions['usualSettings'] = {},

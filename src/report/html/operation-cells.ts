@@ -102,8 +102,7 @@ export class OperationCells {
 
   #throughput(): Throughput {
     const first = this.#first ?? 0;
-    // Throughput uses wider intervals, because in a short run each would contain only a few
-    // operations.
+    // Throughput uses wider intervals, which would otherwise hold too few operations.
     const step = 4;
     const start = Math.floor(first / step);
     const length = Math.floor(this.#last / step) - start + 1;

@@ -22,9 +22,7 @@ import { countsOf } from '../isolation/wording.ts';
 const ROWS_MAX = 100;
 const PHASES = ['steady', 'fault', 'recovery'] as const;
 
-/**
- * Builds the data of the report page. `problem` is set if only part of the history could be read.
- */
+/** Builds the data of the report page. `problem` is set if the history is partly unreadable. */
 export async function pageDataOf(
   record: RunRecord,
   usual: UsualSettings,
@@ -48,8 +46,7 @@ export async function pageDataOf(
     findings: findingsOf(record),
     charts: await chartsOf(record, pass, staleness),
     staleReads: staleness === undefined ? null : staleReadsOf(staleness),
-    // If the history was too large to measure, the staleness that the workload recorded is shown
-    // instead.
+    // If the history was not measured, the staleness that the workload recorded is shown.
     tables: tablesOf(record, staleness === undefined),
     settings: record.manifest === undefined ? [] : settingsOf(record.manifest, usual),
     commands: commandsOf(record),

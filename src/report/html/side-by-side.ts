@@ -128,9 +128,7 @@ function fromFirstOperation(charts: Charts): Charts {
   };
 }
 
-/**
- * Renumbers the functions in a shared order, so that each function has the same marker in all runs.
- */
+/** Renumbers the functions, so that each function has the same marker in all runs. */
 function withFunctions(functions: readonly string[], charts: Charts): Charts {
   const renumbered = (kinds: readonly number[]): readonly number[] =>
     kinds.map((kind) => {

@@ -19,9 +19,7 @@ export function staleReadsOf(report: StalenessReport): StaleReads {
   };
 }
 
-/**
- * Builds the points of the staleness chart; null if no read was stale or the history has no times.
- */
+/** Builds the points of the staleness chart; null without stale reads or timestamps. */
 export function stalePointsOf({ stale }: StalenessReport): StalePoints | null {
   const timed = stale.flatMap(({ atNs, lateNs, node, line }) =>
     atNs === null || lateNs === null ? [] : [{ atNs, lateNs, node: node ?? '?', line }],

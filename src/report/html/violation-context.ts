@@ -71,10 +71,7 @@ export class ViolationContext {
     }
   }
 
-  /**
-   * Describes whether other operations saw the write that the stalest read missed; undefined
-   * without a stale read.
-   */
+  /** Describes whether other operations saw the write that the stalest read missed. */
   get fateOfMissedWrite(): string | undefined {
     const worst = this.#stale;
     if (worst === undefined) return undefined;
@@ -85,10 +82,7 @@ export class ViolationContext {
           `found ${value}, line ${this.#foundAgain}.`;
   }
 
-  /**
-   * Records the first later operation that saw the missed write: a read that returned it, or a
-   * successful compare-and-set that expected it.
-   */
+  /** Records the first later read or successful compare-and-set that saw the missed write. */
   #noteFound(invoke: HistoryEvent, { value, applied }: HistoryEvent): void {
     const worst = this.#stale;
     if (worst === undefined || this.#foundAgain !== undefined) return;
@@ -138,10 +132,7 @@ export class ViolationContext {
   }
 }
 
-/**
- * Lists the operations that the page always shows: the stalest read, the longest linearization, the
- * culprit and the proof.
- */
+/** Lists the operations that the verdict names, which the page always shows. */
 function namedIn(
   { counterexample, stuck, couldNotPlace }: ReportedFailure,
   worst: ReportedStaleRead | undefined,

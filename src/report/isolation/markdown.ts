@@ -13,9 +13,7 @@ import {
 
 const PICTURE_WIDTH = 100;
 
-/**
- * Formats the result as a complete `explain.md`. The diagrams are text, so no other file is needed.
- */
+/** Formats the result as a self-contained `explain.md`, with diagrams as text. */
 export function isolationMarkdown(result: IsolationResult): string {
   const blocks = [
     [`# ${isolationHeadline(result)}: ${result.isolation}`],

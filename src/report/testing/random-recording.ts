@@ -11,10 +11,7 @@ import type { Reading } from '../../analysis/histories/read.ts';
 import { defined } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 
-/**
- * The history styles. `run` is the format of `gong run`; `intervals` has one row per operation, in
- * any order.
- */
+/** `run` is the format of `gong run`, and `intervals` has one row per operation in any order. */
 const STYLES = ['run', 'run', 'named', 'untimed', 'intervals'] as const;
 const NODES = ['n1', 'n2', 'n3'] as const;
 const FAULT_KINDS = ['partition', 'kill', 'pause'] as const;
@@ -63,9 +60,7 @@ function pick<T>(random: Random, from: readonly T[]): T {
   return defined(from[Math.floor(random() * from.length)], 'a non-empty list');
 }
 
-/**
- * Generates a history with wrong results, crashed and failed operations, and overlapping faults.
- */
+/** Generates a history with wrong results, unsuccessful operations and overlapping faults. */
 export function randomRecording(name: string, seed: number): Recording {
   const model = defined(MODELS.get(name), 'a model');
   const random = mulberry32(seed ^ 0x5eed);
@@ -100,9 +95,7 @@ function withNodes(events: readonly HistoryEvent[], random: Random): readonly Hi
   });
 }
 
-/**
- * Inserts faults. Different kinds overlap, some never heal, and only some histories number them.
- */
+/** Inserts faults that may overlap, may never heal and may have no number. */
 function withFaults(events: readonly HistoryEvent[], random: Random): readonly HistoryEvent[] {
   const isNumbered = random() < 0.7;
   const open = new Map<string, number>();

@@ -91,10 +91,7 @@ const FAULT: FaultRecord = {
   },
 };
 
-/**
- * Builds a history with two writes and a read of one key, some unsuccessful operations, and one
- * fault.
- */
+/** Builds a history with writes and a read of one key, unsuccessful operations and a fault. */
 function sampleHistory({
   isStale = false,
   key = 'k1',

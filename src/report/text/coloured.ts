@@ -20,10 +20,7 @@ const LOOKS: readonly (readonly [RegExp, Parameters<typeof styleText>[0]])[] = [
   [/^threshold {2}.*, BROKEN$/, 'red'],
 ];
 
-/**
- * Wraps text to the terminal width and colours it, unless `NO_COLOR` is set. Other streams get the
- * text unchanged.
- */
+/** Wraps and colours text for a terminal. Other streams get the text unchanged. */
 export function coloured(text: string, stream: OutputStream): string {
   const isTerminal = stream.isTTY === true;
   const lines = (isTerminal && !isUnicode() ? asciiOf(text) : text).split('\n');

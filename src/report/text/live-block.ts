@@ -4,10 +4,7 @@ export interface Screen {
   readonly columns?: number;
 }
 
-/**
- * Returns whether lines can be redrawn in place, which needs a terminal with cursor movement and no
- * `--json`.
- */
+/** Returns true if lines can be redrawn in place: on a capable terminal, without `--json`. */
 export function isLive(
   stream: { readonly isTTY?: boolean | undefined },
   flags: { readonly json?: boolean | undefined } = {},
@@ -67,9 +64,7 @@ export class LiveBlock {
   }
 }
 
-/**
- * Truncates a line, and replaces characters that may not be one column wide with a question mark.
- */
+/** Truncates a line, and replaces characters that may not be one column wide with `?`. */
 function fitted(line: string, columns: number): string {
   const narrow = line.replaceAll(/[^\u0020-\u007E\u00A0-\u024F\u2026\u2580-\u259F\u03BC]/gu, '?');
   return narrow.length <= columns ? narrow : `${narrow.slice(0, Math.max(0, columns - 1))}…`;

@@ -8,11 +8,7 @@ import { failureMessage } from '../../lib/failure-message.ts';
  */
 export const SEND_ERRORS = 'GONG_SEND_ERRORS';
 
-/**
- * Prints an error to standard error, and sends it to the parent process if requested.
- *
- * @param log - the file that contains the stack trace, if any
- */
+/** Prints an error and forwards it to the parent process. `log` names the stack trace file. */
 export function printFailure(error: unknown, log?: string): void {
   process.stderr.write(failureMessage(error, log));
   sendFailure(error);

@@ -62,9 +62,7 @@ function describeCrashes(exits: RunFacts['exits']): string {
   return lines.map((line) => `${line}\n`).join('');
 }
 
-/**
- * Formats the last faults before the first crash and how to replay them; empty without such faults.
- */
+/** Formats the last faults before the first crash, if any, and how to replay them. */
 function describeSchedule(exits: RunFacts['exits'], faults: RunFacts['faults']): string {
   const crash = exits.find(hasCrashed);
   const before = faults

@@ -9,9 +9,7 @@ import type { StaleRow } from '../../analysis/staleness/rows.ts';
 
 /** The formatted staleness of a history's reads. */
 export interface StaleReadsText {
-  /**
-   * A summary such as `380 of 1673 reads (--read-mode stale) were stale, 22.7 %: by up to 1.52 s`.
-   */
+  /** A summary such as `380 of 1673 reads were stale, 22.7 %: by up to 1.52 s`. */
   readonly headline: string;
   readonly header: readonly string[];
   /** One row for all nodes, then one per node. */
@@ -78,10 +76,7 @@ export function describeStaleReads(report: StalenessReport): StaleReadsText {
   };
 }
 
-/**
- * Returns whether the history deviates from single-copy behaviour, so that a report needs the
- * details.
- */
+/** Returns true if the history deviates from single-copy behaviour in any way. */
 export function hasAnomalies({ k }: StalenessReport): boolean {
   return k.value !== 1;
 }

@@ -11,10 +11,7 @@ import type {
 import { formatTable } from './table.ts';
 
 const WINDOWS_SHOWN = 3;
-/**
- * Write unavailability is listed separately if it exceeds the overall unavailability by this
- * factor.
- */
+/** Write outages are listed separately if they exceed overall outages by this factor. */
 const MUCH = 1.1;
 
 /** Formats the client statistics: totals, latencies per function, and periods of unavailability. */
@@ -39,10 +36,7 @@ export function describeStatistics(statistics: RunStatisticsSnapshot): string[] 
   ];
 }
 
-/**
- * Formats the latencies of successful operations. Phases get a second table, because both would
- * exceed 80 columns.
- */
+/** Formats the latencies of ok operations. Phases need a second table to fit 80 columns. */
 function latencyTable(statistics: RunStatisticsSnapshot): string[] {
   const phases = statistics.faultStretches.length === 0 ? [] : PHASES;
   const rows = statistics.functions.map((of) => [

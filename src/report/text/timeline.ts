@@ -29,12 +29,7 @@ function withNumbers(timeline: Timeline): readonly string[] {
   return drawn(timeline, ({ number }) => `#${number}`);
 }
 
-/**
- * Draws the timeline of a counterexample for a terminal, with a legend if numbers replace the
- * labels.
- *
- * @returns no lines if there are too few or too many operations
- */
+/** Draws a counterexample for a terminal, unless it has too few or too many operations. */
 export function drawnFailure(
   { counterexample, couldNotPlace }: ReportedFailure,
   widthMax: number,

@@ -89,10 +89,7 @@ function counts(verdict: JudgeVerdict): string {
   return `  ${parts.join(' · ')}`;
 }
 
-/**
- * Explains one failed key: the counterexample, the operation that cannot be linearized, stale reads
- * and faults.
- */
+/** Explains one failed key with its counterexample, stale reads and active faults. */
 export function explainFailure(
   failure: ReportedFailure,
   draw: Drawing = () => [],

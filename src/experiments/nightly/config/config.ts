@@ -10,15 +10,9 @@ export interface SuiteConfig {
   readonly targets?: readonly (string | SuiteTarget)[] | undefined;
   /** Values of `--workload`. Default: each target's default workload. */
   readonly workloads?: readonly string[] | undefined;
-  /**
-   * Values of `--nemesis`, such as `kill` or `partition,pause`. Default: common faults that each
-   * target supports.
-   */
+  /** Values of `--nemesis`, such as `partition,pause`. Default: common supported faults. */
   readonly nemeses?: readonly string[] | undefined;
-  /**
-   * Groups of `--set` settings to test. `{}` keeps the default settings, and is the only group by
-   * default.
-   */
+  /** Groups of `--set` settings to test. Default: `[{}]`, which changes no setting. */
   readonly settings?: readonly Readonly<Record<string, string | number>>[] | undefined;
   /** The options of `gong run` for every run. */
   readonly options?: RunOptions | undefined;

@@ -1,6 +1,3 @@
-/**
- * The entry point `gong/config`. Gong resolves this import itself, so a configuration file can be
- * anywhere.
- */
+/** The entry point `gong/config`, which Gong resolves for a configuration file anywhere. */
 export type { GongConfig, RunOptions, SuiteConfig, SuiteTarget } from './config.ts';
 export { defineConfig } from './define.ts';

@@ -1,7 +1,4 @@
-/**
- * Returns the known name that a typo most likely means: within edit distance 2, or 1 for a short
- * name.
- */
+/** Suggests the known name within edit distance 2 of a typo, or 1 for a short name. */
 export function nearestName(name: string, known: readonly string[]): string | undefined {
   const most = name.length > 4 ? 2 : 1;
   const [nearest] = known

@@ -49,10 +49,7 @@ export async function readConfig(named?: string): Promise<ReadConfig | undefined
   });
 }
 
-/**
- * Returns the configuration files in the working directory, in order of precedence. Lower-case
- * names come first.
- */
+/** Lists the configuration files in the working directory by precedence, lower case first. */
 export function findConfigs(): readonly string[] {
   const names = globSync('gong.config.*').toSorted();
   const spellings = FILES.flatMap((known) => names.filter((name) => name.toLowerCase() === known));
