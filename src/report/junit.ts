@@ -6,16 +6,7 @@ import { meaningOfExit } from './text/exit.ts';
 import { crashesOf, describeExit, hasCrashed } from './exit-of-node.ts';
 import { describeFaultsInForce } from './text/faults.ts';
 import { describeApplied, describeExpectation, excuseOf } from './known-failures.ts';
-import {
-  type Failed,
-  type Passed,
-  type Skipped,
-  type Suite,
-  suiteElement,
-  type SuiteFacts,
-  type TestCase,
-  token,
-} from './junit-elements.ts';
+import { type Failed, type Passed, type Skipped, type Suite, suiteElement, type SuiteFacts, type TestCase, token } from './junit-elements.ts';
 import type { ReportFormat } from './format.ts';
 import { writeWhole } from '../results/whole-file.ts';
 import { formatProgram } from '../results/program.ts';
@@ -24,7 +15,8 @@ import { optionOf } from './command-line.ts';
 import { thresholdsOf } from './thresholds.ts';
 import { writeXml } from './xml.ts';
 import { type Culprit, type JudgeVerdict, culprits } from '../results/verdict.ts';
-import { isolationCases } from './junit-isolation.ts';
+import { anomalySentence, type RunIsolation } from '../results/run-isolation.ts';
+import { sentencesOf, summaryOf, transactionsOf } from './isolation/wording.ts';
 
 /** Valid keys are grouped into test cases of this size, or larger if there are very many. */
 const KEYS_PER_CASE = 100;
@@ -244,4 +236,32 @@ function factsOf({ manifest, outcome, verdict }: RunRecord): SuiteFacts {
 
 function keyName(key: string | null): string {
   return key === null ? 'the object' : `key ${key}`;
+}
+
+/**
+ * Returns one test case per anomaly, which fails if the isolation level forbids it, and one for the
+ * level unless it is violated.
+ *
+ * @param isKnown - true if `--expect` excuses the violation
+ */
+function isolationCases(result: RunIsolation, isKnown: boolean): readonly TestCase[] {
+  const { isolation, anomalies, valid } = result;
+  const found = anomalies.map((anomaly): TestCase => {
+    const { name, isAllowed } = anomaly;
+    const message = anomalySentence(anomaly);
+    if (isAllowed)
+      return { name: `${name}, which ${isolation} allows`, result: { type: 'passed' } };
+    if (isKnown) return { name, result: { type: 'skipped', message: `known; ${message}` } };
+    const details = [...sentencesOf(anomaly), ...transactionsOf(anomaly), ...summaryOf(result)];
+    return { name, result: { type: 'failure', kind: 'isolation', message, details } };
+  });
+  return valid === false ? found : [{ name: isolation, result: levelResult(result) }, ...found];
+}
+
+function levelResult(result: RunIsolation): TestCase['result'] {
+  if (result.valid === 'unknown') {
+    return { type: 'error', kind: 'unknown', message: summaryOf(result).join('; ') };
+  }
+  if (result.completed > 0) return { type: 'passed' };
+  return { type: 'error', kind: 'proved-nothing', message: 'no transaction committed' };
 }

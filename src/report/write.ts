@@ -7,9 +7,19 @@ import { opsCsv } from './ops-csv.ts';
 import { reportPage } from './html/index.ts';
 import { type RunRecord, wasHistoryRemoved } from './record.ts';
 import { staleCsv } from './stale-csv.ts';
-import { summaryCsv } from './summary-csv.ts';
 import { summary } from './summary.ts';
 import { writeFailure } from './failure/files.ts';
+import { writeSummaryCsv } from '../results/summary.ts';
+
+/** Regenerates `summary.csv`, for example for an interrupted or older run. */
+const summaryCsv: ReportFormat = {
+  name: 'summary.csv',
+  isDue: ({ statistics }) => statistics !== undefined,
+  async write(path, { statistics, manifest }) {
+    const rows = [...(statistics?.rows ?? []), ...(statistics?.phases ?? [])];
+    await writeSummaryCsv(path, rows, manifest?.plantedBug);
+  },
+};
 
 /** The report files of a run directory, in the order of writing. */
 const FORMATS: readonly ReportFormat[] = [junit, summary, summaryCsv, staleCsv, opsCsv, reportPage];

@@ -11,7 +11,6 @@ import { EXIT, type ExitCode, exitOfProcess } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { oneOf } from '../../experiments/run/flag-values.ts';
 import { configFile, type FirstSuite } from './config-file.ts';
-import { isEtcd } from './find-etcd.ts';
 import { requestForm } from './request-form.ts';
 import { targetFile } from './target-file.ts';
 import { type CiService, WORKFLOWS } from './workflow.ts';
@@ -185,4 +184,19 @@ async function firstRun({ target, workloads, options }: FirstSuite): Promise<Exi
   const [code] = (await once(child, 'exit')) as [number | null];
   process.off('SIGINT', wait);
   return exitOfProcess(code);
+}
+
+const TIMEOUT_MS = 2000;
+
+/** Returns true if etcd responds at the address. etcd serves `/version` without authentication. */
+async function isEtcd(address: string): Promise<boolean> {
+  try {
+    const signal = AbortSignal.timeout(TIMEOUT_MS);
+    // Redirects are not followed, so that only the given server is contacted.
+    const response = await fetch(new URL('/version', address), { signal, redirect: 'manual' });
+    const answer: unknown = await response.json();
+    return typeof answer === 'object' && answer !== null && 'etcdserver' in answer;
+  } catch {
+    return false;
+  }
 }

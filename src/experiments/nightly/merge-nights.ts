@@ -5,14 +5,13 @@ import { isDeepStrictEqual } from 'node:util';
 import { type MergeMark, NightLog, readLogLines } from './night-log.ts';
 import { quoted } from '../../report/index.ts';
 import { cannotWrite } from '../../results/write-error.ts';
-import type { ExitCode } from '../../lib/exit-codes.ts';
+import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { appendToJobSummary } from '../run/save.ts';
 import { findNights, LOG, NIGHTS, type NightSource, RESULT, suiteOfNight } from './find-nights.ts';
 import { joinNights, nameOf } from './join-nights.ts';
 import { infrastructureReason, withReasons } from './night-outcome.ts';
 import type { NightFinding, ShardResult } from './result.ts';
-import { refuseFailedSuites } from './other-suites.ts';
 import { explainOutdated } from './outdated-shards.ts';
 import { noNight, readShard, type ShardNight } from './read-shard.ts';
 import { makeNightDirectory, type SavedNight, saveNight, tellNight } from './save.ts';
@@ -224,5 +223,33 @@ async function copied(from: string, to: string): Promise<void> {
     await copyFile(from, to);
   } catch (cause) {
     throw cannotWrite(to, cause);
+  }
+}
+
+/** Rejects a merge that would hide another suite's failure. @throws UserError GONG-E561 */
+function refuseFailedSuites(
+  sources: readonly NightSource[],
+  merges: readonly MergeMark[],
+): void {
+  const merged = new Set(merges.flatMap(({ night, shards }) => [night, ...shards]));
+  const chosen = new Set(
+    sources.flatMap(({ night }) => (night === undefined ? [] : [suiteOfNight(night)])),
+  );
+  const others = sources.flatMap((source) =>
+    source.otherNights.map((night) => ({ ...source, night })),
+  );
+  for (const [suite, own] of Map.groupBy(others, ({ night }) => suiteOfNight(night))) {
+    if (chosen.has(suite) || own.every(({ night }) => merged.has(night))) continue;
+    const { exit } = joinNights(
+      own.map((source) => readShard(source).result),
+      suite,
+    );
+    if (exit === EXIT.pass) continue;
+    throw usageError({
+      code: 'GONG-E561',
+      what: `the directories also contain the suite ${suite}, which has exit code ${exit} and was not merged`,
+      why: `a merge covers one suite, and the result of ${[...chosen].join(', ')} would hide that failure`,
+      fix: `merge each suite separately, with ${[suite, ...chosen].map((name) => `--suite ${quoted(name)}`).join(' and then ')}`,
+    });
   }
 }

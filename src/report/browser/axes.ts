@@ -1,5 +1,6 @@
 import type uPlot from 'uplot';
 import { colour } from './theme.ts';
+import { formatDuration } from '../../lib/duration.ts';
 
 const FONT = '12px system-ui, sans-serif';
 /** All charts use the same left margin, so that their time axes line up. */
@@ -45,4 +46,29 @@ export function axes(beside: uPlot.Axis): uPlot.Axis[] {
     values: (_, splits, __, ___, step) => splits.map((split) => instant(split, step)),
   };
   return [time, { ...looks, size: LEFT, ...beside }];
+}
+
+/** Returns the axes of a chart with a logarithmic duration scale. */
+export function logarithmicAxes(): uPlot.Axis[] {
+  return axes({
+    splits: (_, __, min, max) => splitsOf(min, max),
+    filter: (_, splits) => splits,
+    grid: { stroke: () => colour('rule'), width: 1, filter: (_, splits) => splits },
+    values: (_, splits) => splits.map((ns) => (ns === null ? '' : tick(ns))),
+  });
+}
+
+/** Returns ticks at powers of ten, plus intermediate ticks if the range is small. */
+function splitsOf(min: number, max: number): number[] {
+  const first = Math.floor(Math.log10(min));
+  const length = Math.floor(Math.log10(max)) - first + 1;
+  const steps = max / min > 100 ? [1] : [1, 2, 5];
+  return Array.from({ length }, (_, i) => steps.map((step) => step * 10 ** (first + i)))
+    .flat()
+    .filter((ns) => ns >= min && ns <= max);
+}
+
+/** Formats a duration without trailing zeros: `10 ms` instead of `10.0 ms`. */
+function tick(ns: number): string {
+  return formatDuration(ns).replace(/\.?0+(?= )/, (zeros) => (zeros.startsWith('.') ? '' : zeros));
 }

@@ -3,7 +3,7 @@ import { formatDuration, formatInstant } from '../../lib/duration.ts';
 import type { TimeChart } from './time-axis.ts';
 import { type Charts, type Density, OUTCOMES, type Points } from './data.ts';
 import { h } from './dom.ts';
-import { logarithmicAxes } from './logarithmic.ts';
+import { logarithmicAxes } from './axes.ts';
 import { addMark, signOf } from './marks.ts';
 import { clipped, nearestPoint } from './points.ts';
 import { colour } from './theme.ts';

@@ -1,10 +1,10 @@
-import { timeCharts } from './charts.ts';
-import type { PageData, SideBySide } from './data.ts';
-import { h } from './dom.ts';
+import type { Charts, PageData, SideBySide } from './data.ts';
+import { h, section } from './dom.ts';
 import { answers, findings, header, isolation } from './overview.ts';
 import { sideBySide } from './side-by-side.ts';
 import { again, settings, staleReads, tables } from './tables.ts';
 import { violations } from './violations.ts';
+import { TimeAxis } from './time-axis.ts';
 
 const text = document.getElementById('data')?.textContent ?? '{}';
 const data = JSON.parse(text) as PageData | SideBySide;
@@ -36,4 +36,26 @@ function oneRun(run: PageData): readonly HTMLElement[] {
     h('nav', { 'aria-label': 'Sections of this page' }, ...links),
     h('main', {}, ...parts),
   ];
+}
+
+/** Renders the charts of latency, throughput and node roles, and the list of faults. */
+function timeCharts(charts: Charts | null): readonly HTMLElement[] {
+  if (charts === null) return [];
+  const time = new TimeAxis([{ charts }]);
+  const missing = charts.unavailable.map(({ sentence }) => h('li', {}, sentence));
+  const parts = [
+    section(
+      'time',
+      'Over time',
+      time.element,
+      missing.length === 0 ? undefined : h('ul', { class: 'unavailable' }, ...missing.slice(0, 12)),
+    ),
+  ];
+  if (charts.faults.length > 0) {
+    const list = charts.faults.map(({ number, evidence }) =>
+      h('li', { id: `fault-${number}`, tabindex: -1 }, evidence),
+    );
+    parts.push(section('faults', 'Faults and their observed effects', h('ul', {}, ...list)));
+  }
+  return parts;
 }

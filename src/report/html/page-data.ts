@@ -1,5 +1,5 @@
 import { plural } from '../../lib/text.ts';
-import type { Command, PageData, Table, Tone } from '../browser/data.ts';
+import type { Command, PageData, Setting, Table, Tone } from '../browser/data.ts';
 import { formatDuration, formatInstant } from '../../lib/duration.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
 import { formatProgram } from '../../results/program.ts';
@@ -13,11 +13,12 @@ import { answersOf } from './answers.ts';
 import { chartsOf } from './charts.ts';
 import { findingsOf } from './findings.ts';
 import { readForPage } from './history-pass.ts';
-import { settingsOf, type UsualSettings } from './settings.ts';
 import { staleReadsOf } from './stale-reads.ts';
 import { told } from './texts.ts';
 import { isolationHtml } from '../isolation/html.ts';
 import { countsOf } from '../isolation/wording.ts';
+import type { Json } from '../../../checker/index.ts';
+import type { Manifest } from '../../results/manifest.ts';
 
 const ROWS_MAX = 100;
 const PHASES = ['steady', 'fault', 'recovery'] as const;
@@ -176,4 +177,38 @@ function filesOf({ verdict, historyBytes }: RunRecord): readonly string[] {
     'run.log',
     'logs/',
   ];
+}
+
+const SETTINGS_MAX = 300;
+
+/** The default value of each option, by its name in `manifest.json`. */
+export type UsualSettings = Readonly<Record<string, Json>>;
+
+/** Lists every option with its value. Options that differ from their defaults come first. */
+function settingsOf(
+  { config }: Pick<Manifest, 'config'>,
+  usual: UsualSettings,
+): readonly Setting[] {
+  const settings = Object.entries(flat(config)).map(([name, value]): Setting => {
+    const before = flat(usual)[name];
+    const isUsual = before === undefined || shown(before) === shown(value);
+    const setting = { name: told(name, 80), value: shown(value) };
+    return isUsual ? setting : { ...setting, usual: shown(before) };
+  });
+  return settings
+    .toSorted((a, b) => Number(b.usual !== undefined) - Number(a.usual !== undefined))
+    .slice(0, SETTINGS_MAX);
+}
+
+/** Flattens the nested workload options to `workload.NAME`. */
+function flat(config: UsualSettings): UsualSettings {
+  const { workload, ...rest } = config;
+  if (typeof workload !== 'object' || workload === null || Array.isArray(workload)) return config;
+  const own = Object.entries(workload).map(([name, value]) => [`workload.${name}`, value]);
+  return { ...rest, ...(Object.fromEntries(own) as UsualSettings) };
+}
+
+function shown(value: Json): string {
+  if (value === null || (Array.isArray(value) && value.length === 0)) return '–';
+  return told(typeof value === 'string' ? value : JSON.stringify(value));
 }

@@ -61,3 +61,8 @@ export interface RunOptions {
   readonly expect?: string | undefined;
   readonly maxDisk?: string | undefined;
 }
+
+/** Returns its argument unchanged. It gives editors the type for completion and checking. */
+export function defineConfig(config: GongConfig): GongConfig {
+  return config;
+}

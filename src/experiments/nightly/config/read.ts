@@ -6,8 +6,6 @@ import { readAsUtf8 } from '../../../results/text-file.ts';
 import { loadModule } from '../../../lib/modules/load-module.ts';
 import type { GongConfig } from './config.ts';
 import { CONFIG, NAMES } from './schema.ts';
-import { nearestName } from './nearest-name.ts';
-import { lineOf } from './place.ts';
 
 const KIT_URL = new URL('./kit.ts', import.meta.url).href;
 const PROVIDED: ReadonlyMap<string, string> = new Map([['gong/config', KIT_URL]]);
@@ -98,4 +96,50 @@ function describeIssue(
   const meant = nearestName(unknown, NAMES);
   const hint = meant === undefined ? '' : `; did you mean ${meant}?`;
   return { place, why: `unknown property ${where}${hint}` };
+}
+
+/** Suggests the known name within edit distance 2 of a typo, or 1 for a short name. */
+function nearestName(name: string, known: readonly string[]): string | undefined {
+  const most = name.length > 4 ? 2 : 1;
+  const [nearest] = known
+    .map((word) => ({ word, distance: distance(name.toLowerCase(), word.toLowerCase()) }))
+    .filter((one) => one.distance <= most)
+    .toSorted((a, b) => a.distance - b.distance);
+  return nearest?.word;
+}
+
+/** Returns the Levenshtein distance. */
+function distance(a: string, b: string): number {
+  let row = Array.from({ length: b.length + 1 }, (_, i) => i);
+  for (const [i, letter] of a.split('').entries()) {
+    const next = [i + 1];
+    for (const [j, other] of b.split('').entries()) {
+      const changed = (row[j] ?? 0) + (letter === other ? 0 : 1);
+      next.push(Math.min(changed, (row[j + 1] ?? 0) + 1, (next[j] ?? 0) + 1));
+    }
+    row = next;
+  }
+  return row.at(-1) ?? 0;
+}
+
+/**
+ * Finds the line of a property in the text of a configuration file.
+ *
+ * @param at - the property path; array indexes are skipped
+ * @returns the line, from 1; undefined if the text lacks the names, for example because they are
+ *   computed
+ */
+function lineOf(text: string, at: readonly PropertyKey[]): number | undefined {
+  let from = 0;
+  let found: number | undefined;
+  for (const name of at) {
+    if (typeof name !== 'string') continue;
+    const key = new RegExp(`(?<![\\w$-])['"]?${RegExp.escape(name)}['"]?\\s*:`, 'g');
+    key.lastIndex = from;
+    const match = key.exec(text);
+    if (match === null) return undefined;
+    found = match.index;
+    from = match.index + match[0].length;
+  }
+  return found === undefined ? undefined : text.slice(0, found).split('\n').length;
 }
