@@ -2,11 +2,15 @@ import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { afterAll, expect, test, vi } from 'vitest';
 import type { PlantedFaults } from '../targets/testing/small-store.ts';
 
 // The timeout allows for a busy machine.
 vi.setConfig({ testTimeout: 120_000 });
+
+// The long runs mostly wait, so they run concurrently and share one cleanup.
+const cleanup = new AsyncDisposableStack();
+afterAll(() => cleanup.disposeAsync());
 
 const ROOT = path.resolve(import.meta.dirname, '../..');
 const DOOR = path.join(ROOT, 'src/cli/gong.mjs');
@@ -19,7 +23,7 @@ const EXAMPLE = readFileSync(path.join(ROOT, 'src/targets/testdata/my-target.ts'
  */
 function place(planted: PlantedFaults) {
   const directory = mkdtempSync(path.join(tmpdir(), 'gong-crashed-'));
-  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  cleanup.defer(() => rmSync(directory, { recursive: true, force: true }));
   const command = `[${JSON.stringify(STORE)}, String(clientPort), ${JSON.stringify(JSON.stringify(planted))}]`;
   const launch = `launch: ({ clientPort }) => ({ command: process.execPath, args: ${command} }),`;
   const source = EXAMPLE.replace('  functions:', `  ${launch}\n  functions:`);
@@ -36,34 +40,40 @@ function place(planted: PlantedFaults) {
 
 const RUN = 'run --target ./my-target.ts --nodes 1 --duration 3s';
 
-test('a node crash gives exit code 6 and appears in every report of the run', async () => {
-  const { gong, read } = place({ dieAfter: 50, serviceMs: 5 });
-  const run = await gong(RUN);
-  expect(run.status).toBe(6);
-  expect(run.stdout).toMatch(/^LINEARIZABLE$/m);
-  const told = /^NODE CRASHED {2}node n1 .*: exit 1\n.*logs\/n1\.log:\n {4}http:\/\/127/m;
-  expect(run.stdout).toMatch(told);
-  const crash = { node: 'n1', code: 1, signal: null, finding: 'node-crashed' };
-  expect(JSON.parse(read('results/latest/verdict.json'))).toMatchObject({
-    valid: true,
-    nodeCrashes: [crash],
-  });
-  expect(read('results/latest/junit.xml')).toContain('type="node-crashed"');
-  expect(read('results/latest/summary.md')).toMatch(/^# .*exit 6, node crashed/);
-  expect((await gong('ls')).stdout).toContain('6 node crashed');
-  const report = await gong('report results/latest');
-  expect([report.status, report.stdout]).toEqual([0, expect.stringMatching(told)]);
-  const json = JSON.parse((await gong('report results/latest --json')).stdout);
-  expect(json).toMatchObject({ exit: 6, meaning: 'node crashed', unexpectedExits: [crash] });
-});
+test.concurrent(
+  'a node crash gives exit code 6 and appears in every report of the run',
+  async () => {
+    const { gong, read } = place({ dieAfter: 50, serviceMs: 5 });
+    const run = await gong(RUN);
+    expect(run.status).toBe(6);
+    expect(run.stdout).toMatch(/^LINEARIZABLE$/m);
+    const told = /^NODE CRASHED {2}node n1 .*: exit 1\n.*logs\/n1\.log:\n {4}http:\/\/127/m;
+    expect(run.stdout).toMatch(told);
+    const crash = { node: 'n1', code: 1, signal: null, finding: 'node-crashed' };
+    expect(JSON.parse(read('results/latest/verdict.json'))).toMatchObject({
+      valid: true,
+      nodeCrashes: [crash],
+    });
+    expect(read('results/latest/junit.xml')).toContain('type="node-crashed"');
+    expect(read('results/latest/summary.md')).toMatch(/^# .*exit 6, node crashed/);
+    expect((await gong('ls')).stdout).toContain('6 node crashed');
+    const report = await gong('report results/latest');
+    expect([report.status, report.stdout]).toEqual([0, expect.stringMatching(told)]);
+    const json = JSON.parse((await gong('report results/latest --json')).stdout);
+    expect(json).toMatchObject({ exit: 6, meaning: 'node crashed', unexpectedExits: [crash] });
+  },
+);
 
-test('a violation takes precedence over a node crash, and both are reported', async () => {
-  const { gong } = place({ dieAfter: 200, loseEvery: 2 });
-  const run = await gong(`${RUN} --json`);
-  expect(run.status).toBe(1);
-  expect(JSON.parse(run.stdout)).toMatchObject({
-    exit: 1,
-    verdict: { valid: false, nodeCrashes: [{ node: 'n1' }] },
-    unexpectedExits: [{ finding: 'node-crashed' }],
-  });
-});
+test.concurrent(
+  'a violation takes precedence over a node crash, and both are reported',
+  async () => {
+    const { gong } = place({ dieAfter: 200, loseEvery: 2 });
+    const run = await gong(`${RUN} --json`);
+    expect(run.status).toBe(1);
+    expect(JSON.parse(run.stdout)).toMatchObject({
+      exit: 1,
+      verdict: { valid: false, nodeCrashes: [{ node: 'n1' }] },
+      unexpectedExits: [{ finding: 'node-crashed' }],
+    });
+  },
+);

@@ -3,12 +3,16 @@ import { once } from 'node:events';
 import { chmodSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { afterAll, expect, test, vi } from 'vitest';
 import { type PlantedFaults, startSmallStore } from '../targets/testing/small-store.ts';
 import { shownFile } from '../dev/testing/manual.ts';
 
 // The timeout allows for a busy machine.
 vi.setConfig({ testTimeout: 120_000 });
+
+// The long runs mostly wait, so they run concurrently and share one cleanup.
+const cleanup = new AsyncDisposableStack();
+afterAll(() => cleanup.disposeAsync());
 
 const ROOT = path.resolve(import.meta.dirname, '../..');
 const DOOR = path.join(ROOT, 'src/cli/gong.mjs');
@@ -18,7 +22,7 @@ const EXAMPLE = shownFile('my-target.ts');
 /** Creates a temporary project directory with the given files. */
 function place(files: Readonly<Record<string, string>>) {
   const directory = realpathSync(mkdtempSync(path.join(tmpdir(), 'gong-own-')));
-  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  cleanup.defer(() => rmSync(directory, { recursive: true, force: true }));
   for (const [name, text] of Object.entries(files)) {
     writeFileSync(path.join(directory, name), text);
     if (text.startsWith('#!')) chmodSync(path.join(directory, name), 0o755);
@@ -32,7 +36,7 @@ async function gong(directory: string, args: readonly string[]) {
     cwd: directory,
     stdio: ['ignore', 'pipe', 'pipe'],
   });
-  onTestFinished(() => void child.kill('SIGKILL'));
+  cleanup.defer(() => void child.kill('SIGKILL'));
   let [stdout, stderr] = ['', ''];
   child.stdout.on('data', (chunk) => (stdout += String(chunk)));
   child.stderr.on('data', (chunk) => (stderr += String(chunk)));
@@ -42,7 +46,7 @@ async function gong(directory: string, args: readonly string[]) {
 
 async function store(planted: PlantedFaults = {}) {
   const running = await startSmallStore(0, planted);
-  onTestFinished(() => running[Symbol.asyncDispose]());
+  cleanup.defer(() => running[Symbol.asyncDispose]());
   return running;
 }
 
@@ -54,59 +58,68 @@ const RUN_LONGER = RUN.with(3, '10s');
 /** A slow store keeps the CPU usage of long runs low. */
 const UNHURRIED: PlantedFaults = { serviceMs: 20 };
 
-test('the example target file from the manual tests a running store from another directory', async () => {
-  const directory = place({ 'my-target.ts': EXAMPLE });
-  const sound = await store(UNHURRIED);
-  for (let round = 1; round <= 2; round++) {
-    // The second run must not be confused by the keys that the first run left in the store.
-    const run = await gong(directory, [...RUN_LONGER, '--endpoints', sound.url]);
-    expect(run).toMatchObject({ status: 0, stdout: expect.stringContaining('LINEARIZABLE') });
-  }
-});
+test.concurrent(
+  'the example target file from the manual tests a running store from another directory',
+  async () => {
+    const directory = place({ 'my-target.ts': EXAMPLE });
+    const sound = await store(UNHURRIED);
+    for (let round = 1; round <= 2; round++) {
+      // The second run must not be confused by the keys that the first run left in the store.
+      const run = await gong(directory, [...RUN_LONGER, '--endpoints', sound.url]);
+      expect(run).toMatchObject({ status: 0, stdout: expect.stringContaining('LINEARIZABLE') });
+    }
+  },
+);
 
-test('Gong starts, kills and checks a local store whose target file defines launch', async () => {
-  // The manual's example starts its store with the port as the first argument.
-  const program = `#!/bin/sh\nexec '${process.execPath}' '${STORE}' "\${1#*=}" '${JSON.stringify(UNHURRIED)}'\n`;
-  const directory = place({
-    'my-target.ts': EXAMPLE,
-    'my-cluster.ts': shownFile('my-cluster.ts'),
-    'my-store': program,
-  });
-  const launched = ['--target', './my-cluster.ts'];
-  expect(await gong(directory, launched)).toMatchObject({
-    status: 64,
-    stderr: expect.stringContaining('GONG-E149'),
-  });
-  const run = await gong(directory, [...RUN_LONGER, ...launched, '--nodes', '1', '--json']);
-  expect(run.status, run.stderr).toBe(0);
-  expect(JSON.parse(run.stdout)).toMatchObject({ exit: 0, verdict: { valid: true } });
-});
+test.concurrent(
+  'Gong starts, kills and checks a local store whose target file defines launch',
+  async () => {
+    // The manual's example starts its store with the port as the first argument.
+    const program = `#!/bin/sh\nexec '${process.execPath}' '${STORE}' "\${1#*=}" '${JSON.stringify(UNHURRIED)}'\n`;
+    const directory = place({
+      'my-target.ts': EXAMPLE,
+      'my-cluster.ts': shownFile('my-cluster.ts'),
+      'my-store': program,
+    });
+    const launched = ['--target', './my-cluster.ts'];
+    expect(await gong(directory, launched)).toMatchObject({
+      status: 64,
+      stderr: expect.stringContaining('GONG-E149'),
+    });
+    const run = await gong(directory, [...RUN_LONGER, ...launched, '--nodes', '1', '--json']);
+    expect(run.status, run.stderr).toBe(0);
+    expect(JSON.parse(run.stdout)).toMatchObject({ exit: 0, verdict: { valid: true } });
+  },
+);
 
-test('a launch path is resolved relative to the target file, and the error names both directories', async () => {
-  const planted = JSON.stringify(JSON.stringify(UNHURRIED));
-  const launching = (program: string): string =>
-    EXAMPLE.replace(
-      '  functions:',
-      `launch: ({ clientPort }) => ({
+test.concurrent(
+  'a launch path is resolved relative to the target file, and the error names both directories',
+  async () => {
+    const planted = JSON.stringify(JSON.stringify(UNHURRIED));
+    const launching = (program: string): string =>
+      EXAMPLE.replace(
+        '  functions:',
+        `launch: ({ clientPort }) => ({
         command: process.execPath, args: ['./${program}', String(clientPort), ${planted}],
       }),\n  functions:`,
-    );
-  const folder = place({
-    'my-target.ts': launching('store.mjs'),
-    'misspelt.ts': launching('stor.mjs'),
-    'store.mjs': `import ${JSON.stringify(STORE)};`,
-  });
-  const elsewhere = place({});
-  const run = (file: string) =>
-    gong(elsewhere, ['--target', path.join(folder, file), '--nodes', '1', '--duration', '3s']);
-  const found = await run('my-target.ts');
-  expect(found.stdout, found.stderr).toContain('LINEARIZABLE');
-  const { status, stderr } = await run('misspelt.ts');
-  expect(status).toBe(75);
-  for (const name of ['./stor.mjs', elsewhere, folder]) expect(stderr).toContain(name);
-  // The error quotes the node's last output.
-  expect(stderr).toMatch(/n1 .*:\n[\s\S]*\| .*Cannot find module/);
-});
+      );
+    const folder = place({
+      'my-target.ts': launching('store.mjs'),
+      'misspelt.ts': launching('stor.mjs'),
+      'store.mjs': `import ${JSON.stringify(STORE)};`,
+    });
+    const elsewhere = place({});
+    const run = (file: string) =>
+      gong(elsewhere, ['--target', path.join(folder, file), '--nodes', '1', '--duration', '3s']);
+    const found = await run('my-target.ts');
+    expect(found.stdout, found.stderr).toContain('LINEARIZABLE');
+    const { status, stderr } = await run('misspelt.ts');
+    expect(status).toBe(75);
+    for (const name of ['./stor.mjs', elsewhere, folder]) expect(stderr).toContain(name);
+    // The error quotes the node's last output.
+    expect(stderr).toMatch(/n1 .*:\n[\s\S]*\| .*Cannot find module/);
+  },
+);
 
 test("an exec fault is recorded in the history, and the script's output in the cluster log", async () => {
   const script = '#!/bin/sh\necho "$@" >> calls\necho "cut $GONG_ENDPOINTS"\n';

@@ -1,7 +1,6 @@
 import { plural } from '../lib/text.ts';
 import { describeEarlyEnd } from './text/early-end.ts';
 import { crashesOf, describeExit, hasCrashed } from './exit-of-node.ts';
-import { describeFaultsInForce } from './text/faults.ts';
 import { describeApplied } from './known-failures.ts';
 import { shortened } from './markdown.ts';
 import type { RunFacts } from './record.ts';
@@ -9,6 +8,7 @@ import { describeThreshold, thresholdsOf } from './thresholds.ts';
 import { type Culprit, culprits } from '../results/verdict.ts';
 import { forbiddenAnomalies } from '../results/run-isolation.ts';
 import { sentencesOf, transactionsOf } from './isolation/wording.ts';
+import { describeViolationSite, keyName } from './text/run-details.ts';
 
 /** GitHub shows at most ten annotations per level and step. */
 const ERRORS_MAX = 10;
@@ -48,19 +48,14 @@ function violations({ verdict, outcome }: RunFacts): readonly Annotation[] {
   }
   return culprits(verdict).map((culprit): Annotation => ({
     level: 'error',
-    title: `Not linearizable: ${culprit.key === null ? 'the object' : `key ${culprit.key}`}`,
+    title: `Not linearizable: ${keyName(culprit.key)}`,
     message: describeCulprit(culprit),
   }));
 }
 
-function describeCulprit({ key, operation, node, faults, sentence }: Culprit): string {
-  return [
-    sentence,
-    `key: ${key ?? '(single object)'}`,
-    `operation: ${operation.description}, line ${operation.line} of history.jsonl`,
-    `node: ${node ?? 'unknown'}`,
-    `fault: ${describeFaultsInForce(faults)}`,
-  ].join('\n');
+function describeCulprit(culprit: Culprit): string {
+  const key = `key: ${culprit.key ?? '(single object)'}`;
+  return [culprit.sentence, key, ...describeViolationSite(culprit)].join('\n');
 }
 
 function others({ gateFailures, statistics, verdict, exits, outcome }: RunFacts): Annotation[] {

@@ -103,15 +103,10 @@ export interface ListedRun {
 }
 
 /** The fields that identify a run in its JSON output. */
-export interface RunIdentity {
-  readonly directory: string;
-  readonly seed: string | null;
-  readonly target: string | null;
-  readonly program: TestedProgram | null;
-  readonly workload: string | null;
-  readonly nodes: number | null;
-  readonly plantedBug: string | null;
-}
+export type RunIdentity = Pick<
+  RunJson,
+  'directory' | 'seed' | 'target' | 'program' | 'workload' | 'nodes' | 'plantedBug'
+>;
 
 export function runJson(facts: RunFacts, identity: RunIdentity): RunJson {
   const { verdict, statistics, load, faults, gateFailures, exits, outcome } = facts;

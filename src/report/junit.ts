@@ -4,9 +4,17 @@ import { NODE_CRASHED } from '../results/cluster-log.ts';
 import { countAnomaly, describeAnomaly } from './text/anomalies.ts';
 import { meaningOfExit } from './text/exit.ts';
 import { crashesOf, describeExit, hasCrashed } from './exit-of-node.ts';
-import { describeFaultsInForce } from './text/faults.ts';
 import { describeApplied, describeExpectation, excuseOf } from './known-failures.ts';
-import { type Failed, type Passed, type Skipped, type Suite, suiteElement, type SuiteFacts, type TestCase, token } from './junit-elements.ts';
+import {
+  type Failed,
+  type Passed,
+  type Skipped,
+  type Suite,
+  suiteElement,
+  type SuiteFacts,
+  type TestCase,
+  token,
+} from './junit-elements.ts';
 import type { ReportFormat } from './format.ts';
 import { writeWhole } from '../results/whole-file.ts';
 import { formatProgram } from '../results/program.ts';
@@ -17,6 +25,7 @@ import { writeXml } from './xml.ts';
 import { type Culprit, type JudgeVerdict, culprits } from '../results/verdict.ts';
 import { anomalySentence, type RunIsolation } from '../results/run-isolation.ts';
 import { sentencesOf, summaryOf, transactionsOf } from './isolation/wording.ts';
+import { describeViolationSite, keyName } from './text/run-details.ts';
 
 /** Valid keys are grouped into test cases of this size, or larger if there are very many. */
 const KEYS_PER_CASE = 100;
@@ -87,18 +96,9 @@ function keySuite({ verdict, outcome }: RunRecord): Suite {
   return { name, seconds: verdict.elapsedNs / 1e9, cases };
 }
 
-function violation({ sentence, operation, node, faults }: Culprit): Failed {
-  return {
-    type: 'failure',
-    kind: 'linearizable',
-    message: sentence,
-    details: [
-      sentence,
-      `operation: ${operation.description}, line ${operation.line} of history.jsonl`,
-      `node: ${node ?? 'unknown'}`,
-      `fault: ${describeFaultsInForce(faults)}`,
-    ],
-  };
+function violation(culprit: Culprit): Failed {
+  const details = [culprit.sentence, ...describeViolationSite(culprit)];
+  return { type: 'failure', kind: 'linearizable', message: culprit.sentence, details };
 }
 
 function undecided({ unknown, keys }: JudgeVerdict): readonly TestCase[] {
@@ -232,10 +232,6 @@ function factsOf({ manifest, outcome, verdict }: RunRecord): SuiteFacts {
     exit: outcome === undefined ? undefined : `${outcome.exit} ${meaningOfExit(outcome.exit)}`,
   };
   return { packageName, startedAt: manifest?.startedAt, properties };
-}
-
-function keyName(key: string | null): string {
-  return key === null ? 'the object' : `key ${key}`;
 }
 
 /**

@@ -3,9 +3,7 @@ import { formatDuration, formatInstant } from '../lib/duration.ts';
 import type { StalenessReport } from '../analysis/staleness/report.ts';
 import { summarizeErrors } from '../analysis/statistics/operation-counts.ts';
 import type { LatencyRow } from '../analysis/statistics/snapshot.ts';
-import { describeEarlyEnd } from './text/early-end.ts';
-import { meaningOfExit } from './text/exit.ts';
-import { crashesOf, describeExit, hasCrashed } from './exit-of-node.ts';
+import { crashesOf } from './exit-of-node.ts';
 import { describeFault, describeFaultsInForce } from './text/faults.ts';
 import { describeAnomaly } from './text/anomalies.ts';
 import { reportExpectations } from './known-failures.ts';
@@ -24,6 +22,7 @@ import { describeStaleness } from './text/staleness.ts';
 import { describeThreshold, thresholdsOf } from './thresholds.ts';
 import { culprits } from '../results/verdict.ts';
 import { isolationText } from './isolation/text.ts';
+import { describeOutcome, keyName, listProblems } from './text/run-details.ts';
 
 /** These limits keep the summary readable and far below GitHub's limit of 1 MiB per step. */
 const FAILURES_MAX = 10;
@@ -61,11 +60,8 @@ function headline(record: RunRecord): readonly string[] {
   const { verdict, outcome, manifest } = record;
   const said = verdict === undefined ? 'NO VERDICT' : verdictHeadline(verdict);
   const known = outcome?.expectations?.excuses === true ? ', known failure' : '';
-  const exit =
-    outcome === undefined
-      ? 'the run did not finish'
-      : `exit ${outcome.exit}, ${meaningOfExit(outcome.exit)}`;
-  const lines = [`# Gong: ${plain(said)}${known} (${exit})`];
+
+  const lines = [`# Gong: ${plain(said)}${known} (${describeOutcome(record)})`];
   if (manifest?.plantedBug !== undefined) {
     lines.push('', `**${plain(describePlantedBug(manifest.plantedBug))}.**`);
   }
@@ -113,7 +109,7 @@ function failures({ verdict }: RunRecord): readonly string[] {
   )) {
     lines.push(
       '',
-      `**${key === null ? 'the object' : `key ${plain(key)}`}** on node ${plain(node ?? '?')}, ` +
+      `**${plain(keyName(key))}** on node ${plain(node ?? '?')}, ` +
         `${plain(describeFaultsInForce(faults))}:`,
       '',
       ...fenced([sentence, `${operation.description}, line ${operation.line} of history.jsonl`]),
@@ -162,16 +158,11 @@ function gates({ gateFailures, outcome }: RunRecord): readonly string[] {
   ];
 }
 
-function problems({ exits, outcome, verdict }: RunRecord): readonly string[] {
-  const lines: string[] = [];
-  for (const { code, what, why } of outcome?.errors ?? []) lines.push(`${code} ${what}: ${why}`);
-  for (const exit of exits) if (!hasCrashed(exit)) lines.push(describeExit(exit));
-  const silent = outcome?.silentNodes ?? [];
-  if (silent.length > 0) lines.push(`final reads were not all answered by ${silent.join(', ')}`);
-  if (outcome?.endedEarly) lines.push(describeEarlyEnd(outcome.endedEarly));
-  if (outcome?.interrupted === true) lines.push('the run was interrupted');
+function problems(record: RunRecord): readonly string[] {
+  const { verdict } = record;
+  const lines = listProblems(record);
   for (const { key, reason } of verdict?.unknown.slice(0, GATES_MAX) ?? []) {
-    lines.push(`${key === null ? 'the object' : `key ${key}`} was not decided (${reason})`);
+    lines.push(`${keyName(key)} was not decided (${reason})`);
   }
   const more = (verdict?.unknown.length ?? 0) - GATES_MAX;
   if (more > 0) lines.push(`… and ${more} more keys that were not decided`);

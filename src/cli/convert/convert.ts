@@ -3,14 +3,13 @@ import path from 'node:path';
 import { WRITERS, type WritableFormat } from '../../../checker/index.ts';
 import { findHistory, STANDARD_INPUT } from '../../analysis/histories/find-history.ts';
 import { defined } from '../../lib/assert.ts';
-import { makeDirectories } from '../../results/make-directories.ts';
-import { cannotWrite } from '../../results/write-error.ts';
 import { type Conversion, convertFile, OTHER_OUTPUT } from './file.ts';
 import { convertedNames } from './names.ts';
 import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
 import { exitCodeOf, failureMessage, stackOf, usageError } from '../../lib/failure-message.ts';
 import { type ReadFlags, readingOf } from '../check/read-flags.ts';
 import { onSignals } from '../../lib/processes/signals.ts';
+import { makeDirectory } from '../../report/failure/files.ts';
 
 export interface ConvertFlags extends ReadFlags {
   /** The output file, or a directory that exists or ends with a slash. */
@@ -79,7 +78,7 @@ async function convertAll(
   for (const [i, name] of names.entries()) {
     const file = files[i] ?? '';
     try {
-      await makeFolder(path.dirname(name));
+      await makeDirectory(path.dirname(name), OTHER_OUTPUT);
       const { remarks, losses } = await convertFile(file, name, conversion);
       for (const remark of remarks) process.stderr.write(`${file}: ${remark}\n`);
       for (const loss of losses) process.stderr.write(`${name}: ${loss}\n`);
@@ -92,15 +91,6 @@ async function convertAll(
     }
   }
   return worstExit(codes);
-}
-
-/** @throws UserError GONG-E041 */
-async function makeFolder(folder: string): Promise<void> {
-  try {
-    await makeDirectories(folder);
-  } catch (cause) {
-    throw cannotWrite(folder, cause, OTHER_OUTPUT);
-  }
 }
 
 function isDirectory(output: string): boolean {

@@ -12,12 +12,13 @@ import { infrastructureReason, withReasons } from './night-outcome.ts';
 import { type NightResult, type Shard, summarizeNight } from './result.ts';
 import { removeOld } from './remove-old.ts';
 import { childRunner, type RunJob } from './run-job.ts';
-import { makeNightDirectory, printProgress, type SavedNight, saveNight } from './save.ts';
+import { printProgress, type SavedNight, saveNight } from './save.ts';
 import type { ReadSuite } from './suite.ts';
 import { ARGV_FROM } from '../run/manifest.ts';
 import { gongRevision } from '../run/revision.ts';
 import { takeWebhook } from './digest.ts';
 import { readVersions } from './versions.ts';
+import { makeDirectory } from '../../report/failure/files.ts';
 
 /** The same command resumes an unfinished nightly run within this time. */
 const RESUMED_MS = 24 * 3600 * 1000;
@@ -69,14 +70,14 @@ export async function conductNight(options: NightOptions): Promise<SavedNight> {
   const { suite, shard, resultsDir, versionOf, buildOf, runJob, signals, say } = options;
   const nights = path.join(resultsDir, 'nights');
   const lock = path.join(nights, `.${suite.name}-${shard.index}-of-${shard.count}`);
-  await makeNightDirectory(lock);
+  await makeDirectory(lock);
   await using _lock = await lockFolder(lock, `the suite ${suite.name}`);
   const log = new NightLog(path.join(nights, 'log.jsonl'));
   const which = { suite: suite.name, shard: `${shard.index}/${shard.count}` };
   const resumed = findUnfinished(log, which);
   const mark = resumed ?? begin(log, which);
   const folder = path.join(nights, mark.night);
-  await makeNightDirectory(folder);
+  await makeDirectory(folder);
   const cells = ofShard(suite.cells, shard);
   const date = mark.at.slice(0, 10).replaceAll('-', '');
   const night = new Night({

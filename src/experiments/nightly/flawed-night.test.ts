@@ -44,7 +44,7 @@ async function runNight(
   return JSON.parse(stdout) as NightResult;
 }
 
-test(
+test.concurrent(
   'with --expect, a nightly run counts excused violations, keeps their history and finds other kinds',
   async () => {
     using project = new ScratchProject();
@@ -66,7 +66,7 @@ test(
   TIMEOUT_MS,
 );
 
-test(
+test.concurrent(
   'a crash is named by its fatal line, not by the last line of the runtime',
   async () => {
     using project = new ScratchProject();

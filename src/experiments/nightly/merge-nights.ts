@@ -8,13 +8,14 @@ import { cannotWrite } from '../../results/write-error.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { appendToJobSummary } from '../run/save.ts';
-import { findNights, LOG, NIGHTS, type NightSource, RESULT, suiteOfNight } from './find-nights.ts';
+import { findNights, LOG, NIGHTS, RESULT, type NightSource, suiteOfNight } from './find-nights.ts';
 import { joinNights, nameOf } from './join-nights.ts';
 import { infrastructureReason, withReasons } from './night-outcome.ts';
 import type { NightFinding, ShardResult } from './result.ts';
 import { explainOutdated } from './outdated-shards.ts';
 import { noNight, readShard, type ShardNight } from './read-shard.ts';
-import { makeNightDirectory, type SavedNight, saveNight, tellNight } from './save.ts';
+import { type SavedNight, saveNight, tellNight } from './save.ts';
+import { makeDirectory } from '../../report/failure/files.ts';
 
 interface MergeOptions {
   readonly resultsDir: string;
@@ -67,7 +68,7 @@ export async function mergeShards(
   const night = (names.toSorted()[0] ?? '').replace(/-\d+-of-\d+$/, '');
   const startedAt = current.map((result) => result.startedAt).toSorted()[0] ?? '';
   const folder = path.join(nights, night);
-  await makeNightDirectory(folder);
+  await makeDirectory(folder);
   const moved = [];
   for (const shard of shards) {
     const result = await movedTo(folder, shard);
@@ -227,10 +228,7 @@ async function copied(from: string, to: string): Promise<void> {
 }
 
 /** Rejects a merge that would hide another suite's failure. @throws UserError GONG-E561 */
-function refuseFailedSuites(
-  sources: readonly NightSource[],
-  merges: readonly MergeMark[],
-): void {
+function refuseFailedSuites(sources: readonly NightSource[], merges: readonly MergeMark[]): void {
   const merged = new Set(merges.flatMap(({ night, shards }) => [night, ...shards]));
   const chosen = new Set(
     sources.flatMap(({ night }) => (night === undefined ? [] : [suiteOfNight(night)])),

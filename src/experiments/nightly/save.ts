@@ -1,8 +1,6 @@
 import path from 'node:path';
 import type { NightLog } from './night-log.ts';
-import { makeDirectories } from '../../results/make-directories.ts';
 import { writeWhole } from '../../results/whole-file.ts';
-import { cannotWrite } from '../../results/write-error.ts';
 import type { ExitCode } from '../../lib/exit-codes.ts';
 import { outcomeText } from '../outcome/render.ts';
 import { nightJunit } from './junit.ts';
@@ -14,15 +12,6 @@ import { nightMarkdown } from './text.ts';
 export interface SavedNight {
   readonly folder: string;
   readonly result: NightResult;
-}
-
-/** @throws UserError (`infrastructure`, GONG-E041) */
-export async function makeNightDirectory(directory: string): Promise<void> {
-  try {
-    await makeDirectories(directory);
-  } catch (cause) {
-    throw cannotWrite(directory, cause);
-  }
 }
 
 /** Writes all report files of a nightly run. @throws UserError GONG-E041 */

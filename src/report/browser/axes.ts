@@ -24,42 +24,42 @@ const STEPS_S = [
 ];
 
 /** Formats a tick as `8 s`, or as `1:30 h` for steps of a minute or more. */
-function instant(seconds: number, step: number): string {
+function formatTimeTick(seconds: number, step: number): string {
   if (step < 60) return `${Number(seconds.toFixed(5))} s`;
   const minutes = Math.round(seconds / 60);
   return `${Math.floor(minutes / 60)}:${String(minutes % 60).padStart(2, '0')} h`;
 }
 
 /** Returns the shared time axis and the given vertical axis. */
-export function axes(beside: uPlot.Axis): uPlot.Axis[] {
-  const looks = {
+export function axes(vertical: uPlot.Axis): uPlot.Axis[] {
+  const style = {
     font: FONT,
     stroke: () => colour('faint'),
     grid: { stroke: () => colour('rule'), width: 1 },
     ticks: { stroke: () => colour('rule'), width: 1 },
   };
   const time: uPlot.Axis = {
-    ...looks,
+    ...style,
     size: 30,
     space: 60,
     incrs: STEPS_S,
-    values: (_, splits, __, ___, step) => splits.map((split) => instant(split, step)),
+    values: (_, splits, __, ___, step) => splits.map((split) => formatTimeTick(split, step)),
   };
-  return [time, { ...looks, size: LEFT, ...beside }];
+  return [time, { ...style, size: LEFT, ...vertical }];
 }
 
 /** Returns the axes of a chart with a logarithmic duration scale. */
 export function logarithmicAxes(): uPlot.Axis[] {
   return axes({
-    splits: (_, __, min, max) => splitsOf(min, max),
+    splits: (_, __, min, max) => logarithmicTicks(min, max),
     filter: (_, splits) => splits,
     grid: { stroke: () => colour('rule'), width: 1, filter: (_, splits) => splits },
-    values: (_, splits) => splits.map((ns) => (ns === null ? '' : tick(ns))),
+    values: (_, splits) => splits.map((ns) => (ns === null ? '' : formatDurationTick(ns))),
   });
 }
 
 /** Returns ticks at powers of ten, plus intermediate ticks if the range is small. */
-function splitsOf(min: number, max: number): number[] {
+function logarithmicTicks(min: number, max: number): number[] {
   const first = Math.floor(Math.log10(min));
   const length = Math.floor(Math.log10(max)) - first + 1;
   const steps = max / min > 100 ? [1] : [1, 2, 5];
@@ -69,6 +69,6 @@ function splitsOf(min: number, max: number): number[] {
 }
 
 /** Formats a duration without trailing zeros: `10 ms` instead of `10.0 ms`. */
-function tick(ns: number): string {
+function formatDurationTick(ns: number): string {
   return formatDuration(ns).replace(/\.?0+(?= )/, (zeros) => (zeros.startsWith('.') ? '' : zeros));
 }

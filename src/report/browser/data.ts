@@ -8,7 +8,7 @@ export interface PageData {
   readonly headline: string;
   readonly tone: Tone;
   /** The verdict in one sentence. */
-  readonly sentence: string;
+  readonly explanation: string;
   /** For a run in progress: the link that turns automatic reloading on or off. */
   readonly following?: { readonly text: string; readonly href: string };
   /** Lines that describe the run's setup and totals. */
@@ -83,7 +83,7 @@ export interface StaleReads {
   /** One row for all nodes, then one per node; null if no read was stale. */
   readonly table: Table | null;
   /** The consistency properties of the whole history, one per line. */
-  readonly sentences: readonly string[];
+  readonly properties: readonly string[];
   /** The stalest reads, worst first. */
   readonly worst: readonly string[];
 }
@@ -92,7 +92,7 @@ export interface Setting {
   readonly name: string;
   readonly value: string;
   /** The default value; undefined if it equals `value` or is unknown. */
-  readonly usual?: string;
+  readonly defaultValue?: string;
 }
 
 export interface Command {
@@ -191,12 +191,12 @@ export interface Quantiles {
 /** The role and term that a node reported over time. */
 export interface Lane {
   readonly node: string;
-  readonly stretches: readonly LaneStretch[];
+  readonly intervals: readonly RoleInterval[];
   /** The times at which the node was first seen with a new pid. */
   readonly restartsNs: readonly number[];
 }
 
-export interface LaneStretch {
+export interface RoleInterval {
   readonly startNs: number;
   readonly endNs: number;
   /** A role such as `leader` or `follower`, or `silent` if the node did not respond. */
@@ -207,13 +207,13 @@ export interface LaneStretch {
 export interface Unavailable {
   readonly startNs: number;
   readonly endNs: number;
-  readonly sentence: string;
+  readonly explanation: string;
 }
 
 /** A failed key and the operations around its violation. */
 export interface Violation {
   readonly key: string;
-  readonly sentence: string;
+  readonly explanation: string;
   /** Further details from the checker, one per line. */
   readonly notes: readonly string[];
   /** The operations in invocation order. */

@@ -2,9 +2,10 @@ import type uPlot from 'uplot';
 import { formatInstant } from '../../lib/duration.ts';
 import { axes } from './axes.ts';
 import type { TimeChart } from './time-axis.ts';
-import type { Charts, Lane, LaneStretch } from './data.ts';
+import type { Charts, Lane, RoleInterval } from './data.ts';
 import { h } from './dom.ts';
 import { colour } from './theme.ts';
+import { drawClipped } from './points.ts';
 
 const LANE_HEIGHT = 26;
 const AXIS_HEIGHT = 48;
@@ -37,35 +38,31 @@ export function lanesChart({ lanes, startNs, endNs }: Charts): TimeChart | undef
         ticks: { show: false },
       }),
       series: [{}, { points: { show: false } }],
-      hooks: { draw: [(plot) => drawLanes(plot, lanes)] },
+      hooks: { draw: [(plot) => drawClipped(plot, () => drawLanes(plot, lanes))] },
     },
-    onCursor: (plot) => atCursor(plot, lanes),
+    onCursor: (plot) => describeCursor(plot, lanes),
   };
 }
 
 function drawLanes(plot: uPlot, lanes: readonly Lane[]): void {
   const { ctx, bbox } = plot;
   const ratio = devicePixelRatio;
-  ctx.save();
-  ctx.beginPath();
-  ctx.rect(bbox.left, bbox.top, bbox.width, bbox.height);
-  ctx.clip();
+
   ctx.font = `${FONT * ratio}px system-ui, sans-serif`;
   ctx.textBaseline = 'middle';
   ctx.textAlign = 'left';
   const height = bbox.height / lanes.length;
-  for (const [i, { stretches, restartsNs }] of lanes.entries()) {
+  for (const [i, { intervals, restartsNs }] of lanes.entries()) {
     const middle = bbox.top + (i + 0.5) * height;
-    for (const stretch of stretches) drawStretch(plot, stretch, middle, height);
+    for (const interval of intervals) drawInterval(plot, interval, middle, height);
     ctx.fillStyle = colour('text');
     for (const ns of restartsNs) ctx.fillText('↻', plot.valToPos(ns / 1e9, 'x', true), middle);
   }
-  ctx.restore();
 }
 
-function drawStretch(plot: uPlot, stretch: LaneStretch, middle: number, lane: number): void {
+function drawInterval(plot: uPlot, interval: RoleInterval, middle: number, lane: number): void {
   const { ctx, bbox } = plot;
-  const { role, term, startNs, endNs } = stretch;
+  const { role, term, startNs, endNs } = interval;
   const from = Math.max(bbox.left, plot.valToPos(startNs / 1e9, 'x', true));
   const to = Math.min(bbox.left + bbox.width, plot.valToPos(endNs / 1e9, 'x', true));
   if (role === 'silent' || to < from) return;
@@ -77,21 +74,21 @@ function drawStretch(plot: uPlot, stretch: LaneStretch, middle: number, lane: nu
   ctx.fillRect(from, middle - height / 2, width, height);
   const text = `term ${term ?? '?'}`;
   const brief = String(term ?? '?');
-  const room = width - 8 * devicePixelRatio;
+  const availableWidth = width - 8 * devicePixelRatio;
   if (!isLeader) return;
   ctx.fillStyle = colour('on-leader');
-  const shown = [text, brief].find((each) => ctx.measureText(each).width <= room);
+  const shown = [text, brief].find((each) => ctx.measureText(each).width <= availableWidth);
   if (shown !== undefined) ctx.fillText(shown, from + 4 * devicePixelRatio, middle);
 }
 
-function atCursor(plot: uPlot, lanes: readonly Lane[]): string {
+function describeCursor(plot: uPlot, lanes: readonly Lane[]): string {
   const { left = -1 } = plot.cursor;
   if (left < 0) return '';
   const ns = plot.posToVal(left, 'x') * 1e9;
-  const said = lanes.map(({ node, stretches }) => {
-    const now = stretches.findLast(({ startNs, endNs }) => startNs <= ns && ns <= endNs);
+  const roles = lanes.map(({ node, intervals }) => {
+    const now = intervals.findLast(({ startNs, endNs }) => startNs <= ns && ns <= endNs);
     const term = now?.term === undefined || now.term === null ? '' : ` (${now.term})`;
     return `${node} ${now?.role ?? 'silent'}${term}`;
   });
-  return `${formatInstant(ns)}: ${said.join(', ')}`;
+  return `${formatInstant(ns)}: ${roles.join(', ')}`;
 }

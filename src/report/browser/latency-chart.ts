@@ -4,23 +4,24 @@ import type { TimeChart } from './time-axis.ts';
 import { type Charts, type Density, OUTCOMES, type Points } from './data.ts';
 import { h } from './dom.ts';
 import { logarithmicAxes } from './axes.ts';
-import { addMark, signOf } from './marks.ts';
-import { clipped, nearestPoint } from './points.ts';
+import { addMark, markerSymbol } from './marks.ts';
+import { drawClipped, nearestPoint } from './points.ts';
 import { colour } from './theme.ts';
 
 const HEIGHT = 300;
-const SAID = { ok: 'ok', fail: 'failed', info: 'outcome unknown' } as const;
+const OUTCOME_LABELS = { ok: 'ok', fail: 'failed', info: 'outcome unknown' } as const;
 
 /** Draws latency over time on a logarithmic axis, as points or a density, with quantiles. */
 export function latencyChart(charts: Charts, all: readonly Charts[]): TimeChart | undefined {
   const { functions, points, density, quantiles } = charts;
   if (functions.length === 0) return undefined;
-  const shapes = points === null ? [] : functions.map((f, i) => h('span', {}, `${signOf(i)} ${f}`));
+  const shapes =
+    points === null ? [] : functions.map((f, i) => h('span', {}, `${markerSymbol(i)} ${f}`));
   return {
     title: 'Latency',
     height: HEIGHT,
     legend: [
-      ...OUTCOMES.map((outcome) => h('span', { class: `key ${outcome}` }, SAID[outcome])),
+      ...OUTCOMES.map((outcome) => h('span', { class: `key ${outcome}` }, OUTCOME_LABELS[outcome])),
       ...shapes,
       ...(density === null ? [] : [h('span', {}, 'darker means more operations')]),
       ...(quantiles === null
@@ -33,7 +34,7 @@ export function latencyChart(charts: Charts, all: readonly Charts[]): TimeChart 
       [...(quantiles?.p99Ns ?? [null, null])],
     ],
     options: {
-      scales: { y: { distr: 3, range: rangeOf(all) } },
+      scales: { y: { distr: 3, range: latencyRange(all) } },
       axes: logarithmicAxes(),
       series: [
         {},
@@ -50,12 +51,14 @@ export function latencyChart(charts: Charts, all: readonly Charts[]): TimeChart 
       },
     },
     onCursor: (plot) =>
-      points === null ? nothing(plot, quantiles) : nearest(plot, points, functions),
+      points === null
+        ? describeQuantiles(plot, quantiles)
+        : describeNearestPoint(plot, points, functions),
   };
 }
 
 /** Returns a latency range that covers all runs, with a margin. */
-function rangeOf(all: readonly Charts[]): [number, number] {
+function latencyRange(all: readonly Charts[]): [number, number] {
   let low = Infinity;
   let high = 0;
   const take = (ns: number): void => {
@@ -82,7 +85,7 @@ function drawPoints(plot: uPlot, { timeUs, latencyUs, kind }: Points): void {
     const outcome = of % OUTCOMES.length;
     addMark(path, Math.floor(of / OUTCOMES.length), [x, y, outcome === 0 ? r : r * 1.4]);
   }
-  clipped(plot, () => {
+  drawClipped(plot, () => {
     const { ctx } = plot;
     // Failed operations are drawn on top of successful ones.
     for (const [of, path] of [...paths].toSorted(([a], [b]) => (a % 3) - (b % 3))) {
@@ -97,7 +100,7 @@ function drawDensity(plot: uPlot, density: Density): void {
   const { widthNs, rowsPerDecade, time, row, kind, count } = density;
   const most = Math.log1p(count.reduce((a, b) => Math.max(a, b), 1));
   const latencyNs = (of: number): number => 1e3 * 10 ** (of / rowsPerDecade);
-  clipped(plot, () => {
+  drawClipped(plot, () => {
     const { ctx } = plot;
     for (const [outcome, name] of OUTCOMES.entries()) {
       ctx.fillStyle = colour(name);
@@ -116,19 +119,19 @@ function drawDensity(plot: uPlot, density: Density): void {
   });
 }
 
-function nothing(plot: uPlot, all: Charts['quantiles']): string {
+function describeQuantiles(plot: uPlot, all: Charts['quantiles']): string {
   const i = plot.cursor.idx ?? -1;
   const [p50, p99] = [all?.p50Ns[i], all?.p99Ns[i]];
   if (typeof p50 !== 'number' || typeof p99 !== 'number') return '';
   return `${formatInstant(all?.timeNs[i] ?? 0, 0)}: p50 ${formatDuration(p50)}, p99 ${formatDuration(p99)}`;
 }
 
-function nearest(plot: uPlot, points: Points, functions: readonly string[]): string {
+function describeNearestPoint(plot: uPlot, points: Points, functions: readonly string[]): string {
   const found = nearestPoint(plot, points.timeUs, points.latencyUs);
   if (found === undefined) return '';
   const kind = points.kind[found] ?? 0;
   const f = functions[Math.floor(kind / OUTCOMES.length)] ?? '?';
-  const outcome = SAID[OUTCOMES[kind % OUTCOMES.length] ?? 'ok'];
+  const outcome = OUTCOME_LABELS[OUTCOMES[kind % OUTCOMES.length] ?? 'ok'];
   const took = formatDuration((points.latencyUs[found] ?? 0) * 1e3);
   const at = formatInstant((points.timeUs[found] ?? 0) * 1e3);
   return `${f}, ${outcome}, ${took}, completed at ${at}: line ${points.line[found]} of history.jsonl`;

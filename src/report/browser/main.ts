@@ -2,21 +2,21 @@ import type { Charts, PageData, SideBySide } from './data.ts';
 import { h, section } from './dom.ts';
 import { answers, findings, header, isolation } from './overview.ts';
 import { sideBySide } from './side-by-side.ts';
-import { again, settings, staleReads, tables } from './tables.ts';
+import { renderCommands, settings, staleReads, tables } from './tables.ts';
 import { violations } from './violations.ts';
 import { TimeAxis } from './time-axis.ts';
 
 const text = document.getElementById('data')?.textContent ?? '{}';
 const data = JSON.parse(text) as PageData | SideBySide;
 document.title = data.title;
-document.body.append(...('runs' in data ? sideBySide(data) : oneRun(data)));
+document.body.append(...('runs' in data ? sideBySide(data) : renderRun(data)));
 // The anchor did not exist yet when the browser tried to scroll to it.
 const { hash } = location;
 if (/^#[a-z]+(-\d+)?$/.test(hash) && !hash.startsWith('#line-')) {
   document.querySelector(hash)?.scrollIntoView();
 }
 
-function oneRun(run: PageData): readonly HTMLElement[] {
+function renderRun(run: PageData): readonly HTMLElement[] {
   const parts = [
     answers(run),
     isolation(run),
@@ -26,7 +26,7 @@ function oneRun(run: PageData): readonly HTMLElement[] {
     staleReads(run),
     ...tables(run),
     settings(run),
-    again(run),
+    renderCommands(run),
   ].filter((part) => part !== undefined);
   const links = parts.map((part) =>
     h('a', { href: `#${part.id}` }, part.querySelector('h2')?.textContent ?? ''),
@@ -42,7 +42,7 @@ function oneRun(run: PageData): readonly HTMLElement[] {
 function timeCharts(charts: Charts | null): readonly HTMLElement[] {
   if (charts === null) return [];
   const time = new TimeAxis([{ charts }]);
-  const missing = charts.unavailable.map(({ sentence }) => h('li', {}, sentence));
+  const missing = charts.unavailable.map(({ explanation }) => h('li', {}, explanation));
   const parts = [
     section(
       'time',

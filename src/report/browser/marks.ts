@@ -38,6 +38,6 @@ export function addMark(
 /** The marker shapes as characters, for legends. */
 const SIGNS = ['●', '■', '▲', '◆', '▼', '✚'] as const;
 
-export function signOf(f: number): string {
+export function markerSymbol(f: number): string {
   return SIGNS[f % SIGNS.length] ?? '●';
 }

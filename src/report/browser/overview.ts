@@ -5,12 +5,12 @@ import { commandLine } from './command-line.ts';
 /** Each tone also has a symbol, for readers who cannot distinguish the colours. */
 export const SIGNS: Readonly<Record<Tone, string>> = { good: '✓', bad: '✕', doubt: '?' };
 
-export function header({ headline, tone, sentence, facts, following }: PageData): HTMLElement {
+export function header({ headline, tone, explanation, facts, following }: PageData): HTMLElement {
   return h(
     'header',
     { class: tone },
     h('h1', {}, h('span', { class: 'sign', 'aria-hidden': 'true' }, SIGNS[tone]), headline),
-    h('p', { class: 'verdict' }, sentence),
+    h('p', { class: 'verdict' }, explanation),
     following === undefined
       ? undefined
       : h('p', {}, h('a', { href: following.href }, following.text)),

@@ -4,7 +4,7 @@ import type uPlot from 'uplot';
 const NEAR = 12;
 
 /** Clips drawing to the plot area. */
-export function clipped(plot: uPlot, draw: () => void): void {
+export function drawClipped(plot: uPlot, draw: () => void): void {
   const { ctx, bbox } = plot;
   ctx.save();
   ctx.beginPath();

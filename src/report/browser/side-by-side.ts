@@ -1,7 +1,7 @@
 import type { SideBySide } from './data.ts';
 import { h, section } from './dom.ts';
 import { SIGNS } from './overview.ts';
-import { tableOf } from './tables.ts';
+import { renderTable } from './tables.ts';
 import { type ChartedRun, TimeAxis } from './time-axis.ts';
 
 /** Renders several runs on one time axis, with their statistics and differing settings. */
@@ -19,11 +19,11 @@ export function sideBySide({ runs, figures, settings }: SideBySide): readonly HT
     charts === null ? [] : [{ name, charts }],
   );
   const parts = [
-    section('figures', 'Statistics', tableOf(figures, figures.title)),
+    section('figures', 'Statistics', renderTable(figures, figures.title)),
     section(
       'settings',
       'Settings that differ',
-      settings.rows.length === 0 ? h('p', {}, 'None.') : tableOf(settings, settings.title),
+      settings.rows.length === 0 ? h('p', {}, 'None.') : renderTable(settings, settings.title),
     ),
     section(
       'time',

@@ -4,8 +4,8 @@ import type { TimeChart } from './time-axis.ts';
 import type { Charts, StalePoints } from './data.ts';
 import { h } from './dom.ts';
 import { logarithmicAxes } from './axes.ts';
-import { addMark, signOf } from './marks.ts';
-import { clipped, nearestPoint } from './points.ts';
+import { addMark, markerSymbol } from './marks.ts';
+import { drawClipped, nearestPoint } from './points.ts';
 import { colour } from './theme.ts';
 
 const HEIGHT = 160;
@@ -22,7 +22,7 @@ export function staleChart({ staleReads, startNs, endNs }: Charts): TimeChart | 
     title: 'Staleness of reads',
     height: HEIGHT,
     legend: [
-      ...nodes.map((node, i) => h('span', { class: 'stale' }, `${signOf(i)} ${node}`)),
+      ...nodes.map((node, i) => h('span', { class: 'stale' }, `${markerSymbol(i)} ${node}`)),
       ...(leftOut === 0 ? [] : [h('span', {}, `${leftOut} less stale reads are not drawn`)]),
     ],
     data: [
@@ -43,8 +43,8 @@ export function staleChart({ staleReads, startNs, endNs }: Charts): TimeChart | 
 }
 
 function drawReads(plot: uPlot, reads: StalePoints): void {
-  const marks = marksOf(plot, reads);
-  clipped(plot, () => {
+  const marks = buildMarkers(plot, reads);
+  drawClipped(plot, () => {
     const { ctx } = plot;
     ctx.globalAlpha = 0.6;
     ctx.fillStyle = colour('fail');
@@ -52,7 +52,7 @@ function drawReads(plot: uPlot, reads: StalePoints): void {
   });
 }
 
-function marksOf(plot: uPlot, { timeUs, lateUs, node }: StalePoints): Path2D {
+function buildMarkers(plot: uPlot, { timeUs, lateUs, node }: StalePoints): Path2D {
   const path = new Path2D();
   const r = 3 * devicePixelRatio;
   for (const [i, us] of timeUs.entries()) {

@@ -8,30 +8,30 @@ export function tables({ tables: all }: PageData): readonly HTMLElement[] {
       i === 0 ? 'phases' : `table-${i}`,
       title,
       note === undefined ? undefined : h('p', {}, note),
-      tableOf(table, title),
+      renderTable(table, title),
     ),
   );
 }
 
 /** Returns undefined if staleness was not measured. */
-export function staleReads({ staleReads: said }: PageData): HTMLElement | undefined {
-  if (said === null) return undefined;
-  const { headline, table, sentences, worst } = said;
+export function staleReads({ staleReads: staleness }: PageData): HTMLElement | undefined {
+  if (staleness === null) return undefined;
+  const { headline, table, properties, worst } = staleness;
   const list = (lines: readonly string[]): HTMLElement | undefined =>
     lines.length === 0 ? undefined : h('ul', {}, ...lines.map((line) => h('li', {}, line)));
   return section(
     'stale',
     'Stale reads',
     h('p', { class: 'sentence' }, headline),
-    table === null ? undefined : tableOf(table, table.title),
-    list(sentences),
+    table === null ? undefined : renderTable(table, table.title),
+    list(properties),
     worst.length === 0 ? undefined : h('h3', {}, 'Stalest reads'),
     list(worst),
   );
 }
 
 /** Renders a table in a scrollable region that is reachable by keyboard. */
-export function tableOf(
+export function renderTable(
   { header, rows }: Pick<Table, 'header' | 'rows'>,
   label: string,
 ): HTMLElement {
@@ -45,10 +45,10 @@ export function tableOf(
 
 export function settings({ settings: all }: PageData): HTMLElement | undefined {
   if (all.length === 0) return undefined;
-  const others = all.filter(({ usual }) => usual !== undefined);
-  const usual = all.filter((setting) => setting.usual === undefined);
+  const others = all.filter(({ defaultValue }) => defaultValue !== undefined);
+  const unchanged = all.filter((setting) => setting.defaultValue === undefined);
   const rows = (some: readonly Setting[]): readonly (readonly string[])[] =>
-    some.map(({ name, value, usual: before }) =>
+    some.map(({ name, value, defaultValue: before }) =>
       before === undefined ? [name, value] : [name, value, before],
     );
   return section(
@@ -56,20 +56,20 @@ export function settings({ settings: all }: PageData): HTMLElement | undefined {
     'Settings',
     others.length === 0
       ? h('p', {}, 'All settings have their default values.')
-      : tableOf(
+      : renderTable(
           { header: ['setting', 'value', 'default'], rows: rows(others) },
           'Changed settings',
         ),
     h(
       'details',
       {},
-      h('summary', {}, `${usual.length} other settings`),
-      tableOf({ header: ['setting', 'value'], rows: rows(usual) }, 'Other settings'),
+      h('summary', {}, `${unchanged.length} other settings`),
+      renderTable({ header: ['setting', 'value'], rows: rows(unchanged) }, 'Other settings'),
     ),
   );
 }
 
-export function again({ commands, files }: PageData): HTMLElement {
+export function renderCommands({ commands, files }: PageData): HTMLElement {
   const list = commands.map(({ about, command }) =>
     h('div', { class: 'again' }, h('p', {}, about), commandLine(command)),
   );

@@ -10,7 +10,7 @@ export function isDark(): boolean {
 }
 
 /** Calls `redraw` when the colour scheme changes. Printing always uses the light scheme. */
-export function onTheme(redraw: () => void): void {
+export function onThemeChange(redraw: () => void): void {
   matchMedia(DARK).addEventListener('change', redraw);
   addEventListener('beforeprint', () => {
     document.documentElement.dataset['theme'] = 'light';

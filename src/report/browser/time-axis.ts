@@ -5,7 +5,7 @@ import { FaultStrip } from './fault-strip.ts';
 import { lanesChart } from './lanes-chart.ts';
 import { latencyChart } from './latency-chart.ts';
 import { staleChart } from './stale-chart.ts';
-import { onTheme } from './theme.ts';
+import { onThemeChange } from './theme.ts';
 import { throughputChart } from './throughput-chart.ts';
 
 /** One of the stacked charts. Its x axis is the time of the run in seconds. */
@@ -27,7 +27,7 @@ export interface ChartedRun {
 }
 
 /** A chart's elements in the page, with the faults of its run. */
-interface Place {
+interface ChartSlot {
   readonly chart: TimeChart;
   readonly faults: readonly PageFault[];
   /** Only the first chart of a run has the fault labels. */
@@ -54,17 +54,17 @@ export class TimeAxis {
     ];
     const strips = new Map(runs.map((run) => [run, new FaultStrip(run.charts.faults)]));
     this.element = h('div', {}, this.#controls());
-    const begun = new Set<ChartedRun>();
+    const labelledRuns = new Set<ChartedRun>();
     for (const kind of KINDS) {
       for (const run of runs) {
         const chart = kind(run.charts, all);
         if (chart === undefined) continue;
-        const strip = begun.has(run) ? undefined : strips.get(run);
-        begun.add(run);
+        const strip = labelledRuns.has(run) ? undefined : strips.get(run);
+        labelledRuns.add(run);
         this.#add(run, chart, strip);
       }
     }
-    onTheme(() => {
+    onThemeChange(() => {
       for (const plot of this.#plots) plot.redraw(true, true);
       for (const strip of strips.values()) strip.colour();
     });
@@ -85,7 +85,7 @@ export class TimeAxis {
 
   #add({ name, charts }: ChartedRun, chart: TimeChart, strip: FaultStrip | undefined): void {
     const title = name === undefined ? chart.title : `${chart.title}, ${name}`;
-    const place = {
+    const slot = {
       chart: { ...chart, title },
       faults: charts.faults,
       strip,
@@ -96,12 +96,12 @@ export class TimeAxis {
     if (name === undefined && strip !== undefined) this.element.append(strip.element);
     this.element.append(h('h3', {}, title), legend);
     if (name !== undefined && strip !== undefined) this.element.append(strip.element);
-    this.element.append(place.box, place.reading);
+    this.element.append(slot.box, slot.reading);
     // The width is known only after the element is attached to the page.
-    requestAnimationFrame(() => this.#plot(place));
+    requestAnimationFrame(() => this.#plot(slot));
   }
 
-  #plot({ chart, faults, strip, box, reading }: Place): void {
+  #plot({ chart, faults, strip, box, reading }: ChartSlot): void {
     const { options, data, height, title } = chart;
     const width = box.clientWidth;
     const plot = new uPlot(

@@ -42,7 +42,7 @@ export interface TimelineLayout {
 }
 
 /** Decides which operations of a violation are highlighted and how they are labelled. */
-class Sight {
+class Highlighter {
   readonly #culprit: number;
   readonly #faults: Violation['faults'];
 
@@ -82,10 +82,10 @@ class Sight {
 }
 
 /** Returns the event spacing at which the timeline fits `width` pixels, if possible. */
-export function fittingStep(violation: Violation, width: number): number {
+export function stepToFit(violation: Violation, width: number): number {
   const events = 2 * violation.operations.length;
-  const room = width - layoutTimeline(violation, 0).width;
-  return Math.min(STEP_MAX, Math.max(STEP_MIN, room / Math.max(1, events)));
+  const availableWidth = width - layoutTimeline(violation, 0).width;
+  return Math.min(STEP_MAX, Math.max(STEP_MIN, availableWidth / Math.max(1, events)));
 }
 
 /**
@@ -97,15 +97,15 @@ export function fittingStep(violation: Violation, width: number): number {
  */
 export function layoutTimeline(violation: Violation, step: number): TimelineLayout {
   const { operations, order, faults } = violation;
-  const sight = new Sight(violation);
-  const closings = closingsOf(operations);
-  const places = placesOf(violation, { sight, step, closings });
+  const highlighter = new Highlighter(violation);
+  const closings = findBarEnds(operations);
+  const places = layoutEvents(violation, { highlighter, step, closings });
   const last = Math.max(LEFT, ...places.values());
   const width = last + RIGHT;
   const xs = [...places].toSorted(([a], [b]) => a - b);
   const xOf = (position: number): number =>
     places.get(position) ?? xs.find(([at]) => at >= position)?.[1] ?? width;
-  const lanes = lanesOf(operations, sight);
+  const lanes = layoutLanes(operations, highlighter);
   const bottom = Math.max(TOP, ...[...lanes.values()].map(({ y, height }) => y + height));
   const bars = operations.map((operation): TimelineBar => {
     const lane = lanes.get(operation.client);
@@ -113,20 +113,20 @@ export function layoutTimeline(violation: Violation, step: number): TimelineLayo
     const closing = closings.get(operation);
     const end =
       closing === undefined ? width : xOf(closing) - (operation.outcome === 'info' ? 2 : 0);
-    const isNamed = sight.isNamed(operation);
+    const isNamed = highlighter.isNamed(operation);
     const place = order.indexOf(operation.line);
-    const label = sight.label(operation);
-    const hasRoom = isNamed || end - x > label.length * CHARACTER + 24;
+    const label = highlighter.label(operation);
+    const hasSpace = isNamed || end - x > label.length * CHARACTER + 24;
     return {
       operation,
       x,
       width: Math.max(3, end - x),
       y: (lane?.y ?? 0) + (isNamed ? 3 : lane?.height === LANE_HIGH ? 6 : 2),
       height: isNamed ? 22 : 15,
-      label: hasRoom ? label : '',
-      below: sight.below(operation),
+      label: hasSpace ? label : '',
+      below: highlighter.below(operation),
       place: place < 0 ? undefined : place + 1,
-      isCulprit: sight.isCulprit(operation),
+      isCulprit: highlighter.isCulprit(operation),
       isNamed,
     };
   });
@@ -143,13 +143,13 @@ export function layoutTimeline(violation: Violation, step: number): TimelineLayo
 }
 
 /** Assigns one lane per client. Lanes with highlighted operations come first and are taller. */
-function lanesOf(
+function layoutLanes(
   operations: readonly PageOperation[],
-  sight: Sight,
+  highlighter: Highlighter,
 ): ReadonlyMap<string, { readonly y: number; readonly height: number }> {
   const clients = [...Map.groupBy(operations, ({ client }) => client)].map(([name, own]) => ({
     name,
-    isHigh: own.some((operation) => sight.isNamed(operation)),
+    isHigh: own.some((operation) => highlighter.isNamed(operation)),
   }));
   let y = TOP;
   const lanes = new Map<string, { y: number; height: number }>();
@@ -162,7 +162,7 @@ function lanesOf(
 }
 
 /** Returns where each bar ends. An unknown outcome lasts until the client's next invocation. */
-function closingsOf(operations: readonly PageOperation[]): ReadonlyMap<PageOperation, number> {
+function findBarEnds(operations: readonly PageOperation[]): ReadonlyMap<PageOperation, number> {
   const closings = new Map<PageOperation, number>();
   for (const own of Map.groupBy(operations, ({ client }) => client).values()) {
     for (const [i, operation] of own.entries()) {
@@ -173,16 +173,16 @@ function closingsOf(operations: readonly PageOperation[]): ReadonlyMap<PageOpera
   return closings;
 }
 
-interface Placing {
-  readonly sight: Sight;
+interface EventLayoutOptions {
+  readonly highlighter: Highlighter;
   readonly step: number;
   readonly closings: ReadonlyMap<PageOperation, number>;
 }
 
 /** Returns the x coordinate of each event, by history position. */
-function placesOf(
+function layoutEvents(
   { operations, order }: Violation,
-  { sight, step, closings }: Placing,
+  { highlighter, step, closings }: EventLayoutOptions,
 ): ReadonlyMap<number, number> {
   const ends = new Map([...closings].map(([operation, closing]) => [closing, operation]));
   const positions = [...new Set(operations.flatMap(({ begin, end }) => [begin, end ?? begin]))];
@@ -193,8 +193,12 @@ function placesOf(
     const ended = ends.get(position);
     if (ended !== undefined) {
       const isPlaced = order.includes(ended.line);
-      const room = sight.isNamed(ended) ? sight.widthOf(ended) : isPlaced ? 18 : 0;
-      x = Math.max(x, (places.get(ended.begin) ?? x) + room);
+      const availableWidth = highlighter.isNamed(ended)
+        ? highlighter.widthOf(ended)
+        : isPlaced
+          ? 18
+          : 0;
+      x = Math.max(x, (places.get(ended.begin) ?? x) + availableWidth);
     }
     places.set(position, x);
   }

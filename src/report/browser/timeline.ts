@@ -7,22 +7,22 @@ export function namesWidth({ operations }: Violation): number {
   return Math.min(130, Math.max(...operations.map(({ client }) => client.length)) * 6.6 + 14);
 }
 
-export interface TimelineParts {
+export interface TimelineOptions {
   readonly violation: Violation;
   /** The pixels between two events. */
   readonly step: number;
   /** The minimum width, in pixels. */
-  readonly room: number;
+  readonly availableWidth: number;
   readonly selected: number | undefined;
   readonly onSelect: (operation: PageOperation) => void;
 }
 
 /** Draws the operations around a violation, with one lane per client and fixed lane labels. */
-export function drawTimeline(parts: TimelineParts): HTMLElement {
-  const { violation, step, room, selected, onSelect } = parts;
+export function drawTimeline(parts: TimelineOptions): HTMLElement {
+  const { violation, step, availableWidth, selected, onSelect } = parts;
   const layout = layoutTimeline(violation, step);
   const { height, lanes, bars } = layout;
-  const width = Math.max(layout.width, room);
+  const width = Math.max(layout.width, availableWidth);
   const inTime = bars.toSorted((a, b) => a.operation.begin - b.operation.begin);
   const chosen = inTime.find(({ operation }) => operation.line === selected) ?? inTime[0];
   const groups = new Map(inTime.map((bar) => [bar, barGroup(bar, bar === chosen)]));

@@ -2,7 +2,7 @@ import type { PageData, PageOperation, Violation } from './data.ts';
 import { button, h, section } from './dom.ts';
 import { formatDuration, formatInstant } from '../../lib/duration.ts';
 import { drawTimeline, namesWidth } from './timeline.ts';
-import { fittingStep } from './timeline-layout.ts';
+import { stepToFit } from './timeline-layout.ts';
 
 /** Each zoom level doubles the event spacing. */
 const ZOOM_MAX = 5;
@@ -25,7 +25,7 @@ export function violations({
 class ViolationView {
   readonly #all: readonly Violation[];
   readonly #choice = h('select', { 'aria-label': 'Failed key' });
-  readonly #sentence = h('p', { class: 'sentence' });
+  readonly #explanation = h('p', { class: 'sentence' });
   readonly #drawing = h('div');
   readonly #details = h('p', { class: 'details', 'aria-live': 'polite' });
   readonly #notes = h('div');
@@ -83,7 +83,7 @@ class ViolationView {
       h('span', { class: 'key weak' }, 'outcome unknown'),
       h('span', {}, 'Events are in order but not to scale.'),
     );
-    return [controls, this.#sentence, this.#drawing, legend, this.#details, this.#notes];
+    return [controls, this.#explanation, this.#drawing, legend, this.#details, this.#notes];
   }
 
   #show(index: number, line?: number): void {
@@ -91,7 +91,7 @@ class ViolationView {
     if (violation === undefined) return;
     this.#index = index;
     this.#choice.value = String(index);
-    this.#sentence.textContent = violation.sentence;
+    this.#explanation.textContent = violation.explanation;
     this.#line = line ?? violation.culprit;
     const order = violation.order.map((each) => {
       const operation = violation.operations.find((one) => one.line === each);
@@ -115,11 +115,11 @@ class ViolationView {
   #draw(): void {
     const violation = this.#all[this.#index];
     if (violation === undefined) return;
-    const room = this.#drawing.clientWidth - namesWidth(violation) - 4;
+    const availableWidth = this.#drawing.clientWidth - namesWidth(violation) - 4;
     const drawing = drawTimeline({
       violation,
-      step: fittingStep(violation, room) * 2 ** this.#zoom,
-      room,
+      step: stepToFit(violation, availableWidth) * 2 ** this.#zoom,
+      availableWidth,
       selected: this.#line,
       onSelect: (operation) => this.#select(operation),
     });
@@ -128,7 +128,7 @@ class ViolationView {
     const scroll = drawing.querySelector('.scroll');
     if (scroll !== null) scroll.scrollLeft = scrolled;
     const chosen = violation.operations.find(({ line }) => line === this.#line);
-    this.#details.replaceChildren(...(chosen === undefined ? [] : detailsOf(chosen)));
+    this.#details.replaceChildren(...(chosen === undefined ? [] : renderDetails(chosen)));
   }
 
   #select(operation: PageOperation): void {
@@ -165,21 +165,21 @@ class ViolationView {
 }
 
 function linkTo({ line, text, client, node }: PageOperation): HTMLElement {
-  const words = `${text}, ${client} on ${node}`;
-  return line > 0 ? h('a', { href: `#line-${line}` }, words) : h('span', {}, words);
+  const label = `${text}, ${client} on ${node}`;
+  return line > 0 ? h('a', { href: `#line-${line}` }, label) : h('span', {}, label);
 }
 
-function detailsOf(operation: PageOperation): readonly Node[] {
+function renderDetails(operation: PageOperation): readonly Node[] {
   const { line, text, client, node, outcome, beginNs, endNs, isWeak } = operation;
   const from = beginNs === null ? '' : `, ${formatInstant(beginNs)}`;
   const to = endNs === null ? '' : ` to ${formatInstant(endNs)}`;
   const took = beginNs === null || endNs === null ? '' : ` (${formatDuration(endNs - beginNs)})`;
   const ended = { ok: '', fail: '; it failed', info: '; its outcome is unknown' }[outcome];
   const unneeded = isWeak ? '; the proof does not need its result' : '';
-  const said = `${client} on ${node}${from}${to}${took}${ended}${unneeded}`;
+  const details = `${client} on ${node}${from}${to}${took}${ended}${unneeded}`;
   const where =
     line > 0
       ? h('a', { href: `#line-${line}` }, `line ${line} of history.jsonl`)
       : 'synthetic operation';
-  return [h('strong', {}, text), document.createTextNode(`, ${said}, `), h('span', {}, where)];
+  return [h('strong', {}, text), document.createTextNode(`, ${details}, `), h('span', {}, where)];
 }

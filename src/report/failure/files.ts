@@ -94,9 +94,9 @@ export async function explainFile(
 }
 
 /** @throws UserError (`infrastructure`, GONG-E041) */
-export async function makeDirectory(directory: string): Promise<void> {
+export async function makeDirectory(directory: string, fix?: string): Promise<void> {
   await makeDirectories(directory).catch((cause: unknown) => {
-    throw cannotWrite(directory, cause);
+    throw cannotWrite(directory, cause, fix);
   });
 }
 

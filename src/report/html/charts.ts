@@ -87,15 +87,15 @@ function spanned(span: FaultSpan, endNs: number): PageFault {
 
 /** Computes quantiles over all operations by merging the per-function series. */
 function quantilesOf({ series }: RunStatisticsSnapshot): Quantiles {
-  const stretches = [...Map.groupBy(series.points, ({ startNs }) => startNs)];
-  const latencies = stretches.map(([, points]) => ({
+  const intervals = [...Map.groupBy(series.points, ({ startNs }) => startNs)];
+  const latencies = intervals.map(([, points]) => ({
     counts: points.map(({ histogram }) => decodeCounts(histogram)).reduce(mergeCounts, NO_COUNTS),
     maxNs: Math.max(...points.map(({ maxNs }) => maxNs)),
   }));
   const quantiles = (quantile: number): readonly (number | null)[] =>
     latencies.map(({ counts, maxNs }) => quantileNs(counts, quantile, maxNs) || null);
   return {
-    timeNs: stretches.map(([startNs]) => startNs + series.intervalNs / 2),
+    timeNs: intervals.map(([startNs]) => startNs + series.intervalNs / 2),
     p50Ns: quantiles(0.5),
     p99Ns: quantiles(0.99),
   };
@@ -107,7 +107,7 @@ function unavailableOf(statistics: RunStatisticsSnapshot): readonly Unavailable[
   return windows.map(({ startNs, endNs, durationNs, fault }) => ({
     startNs,
     endNs,
-    sentence:
+    explanation:
       `unavailable for ${formatDuration(durationNs)}, from ${formatInstant(startNs)}` +
       (fault === null ? '' : `, ${fault.when} fault ${fault.fault + 1}, ${told(fault.name, 80)}`),
   }));

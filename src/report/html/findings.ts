@@ -1,12 +1,12 @@
 import { plural } from '../../lib/text.ts';
 import type { Finding } from '../browser/data.ts';
-import { crashesOf, describeExit, hasCrashed } from '../exit-of-node.ts';
+import { crashesOf } from '../exit-of-node.ts';
 import { reportExpectations } from '../known-failures.ts';
 import type { RunRecord } from '../record.ts';
 import { describeAnomaly } from '../text/anomalies.ts';
-import { describeEarlyEnd } from '../text/early-end.ts';
 import { describeThreshold, thresholdsOf } from '../thresholds.ts';
 import { told } from './texts.ts';
+import { keyName, listProblems } from '../text/run-details.ts';
 
 const LINES_MAX = 60;
 
@@ -60,15 +60,10 @@ function thresholds({ statistics }: RunRecord): Finding {
   return { title: 'Thresholds', tone, lines: results.map(describeThreshold) };
 }
 
-function beside({ exits, outcome, verdict }: RunRecord): Finding {
-  const lines = (outcome?.errors ?? []).map(({ code, what, why }) => `${code} ${what}: ${why}`);
-  for (const exit of exits) if (!hasCrashed(exit)) lines.push(describeExit(exit));
-  const silent = outcome?.silentNodes ?? [];
-  if (silent.length > 0) lines.push(`final reads were not all answered by ${silent.join(', ')}`);
-  if (outcome?.endedEarly) lines.push(describeEarlyEnd(outcome.endedEarly));
-  if (outcome?.interrupted === true) lines.push('the run was interrupted');
-  for (const { key, reason } of verdict?.unknown ?? []) {
-    lines.push(`${key === null ? 'the object' : `key ${told(key)}`} was not decided (${reason})`);
+function beside(record: RunRecord): Finding {
+  const lines = listProblems(record);
+  for (const { key, reason } of record.verdict?.unknown ?? []) {
+    lines.push(`${keyName(key && told(key))} was not decided (${reason})`);
   }
   return { title: 'Other problems', tone: 'doubt', lines };
 }

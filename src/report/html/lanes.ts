@@ -1,13 +1,13 @@
 import { existsSync } from 'node:fs';
-import type { Lane, LaneStretch } from '../browser/data.ts';
+import type { Lane, RoleInterval } from '../browser/data.ts';
 import { type ClusterEvent, readClusterLog } from '../../results/cluster-log.ts';
 
 /** The maximum number of role changes per node. An election loop would otherwise fill the page. */
-const STRETCHES_MAX = 1_000;
+const INTERVALS_MAX = 1_000;
 
 /** Builds the lane of one node from its status events. */
 class NodeLane {
-  readonly #stretches: { startNs: number; endNs: number; role: string; term: number | null }[] = [];
+  readonly #intervals: { startNs: number; endNs: number; role: string; term: number | null }[] = [];
   readonly #restartsNs: number[] = [];
   #pid: number | null = null;
   #isFull = false;
@@ -22,19 +22,19 @@ class NodeLane {
       this.#pid = event.pid;
     }
     if (this.#isFull) return;
-    const last = this.#stretches.at(-1);
+    const last = this.#intervals.at(-1);
     if (last !== undefined) last.endNs = time;
     if (last?.role === role && last.term === term) return;
-    if (this.#stretches.length < STRETCHES_MAX) {
-      this.#stretches.push({ startNs: time, endNs: time, role, term });
+    if (this.#intervals.length < INTERVALS_MAX) {
+      this.#intervals.push({ startNs: time, endNs: time, role, term });
     } else {
       this.#isFull = true;
     }
   }
 
   lane(node: string): Lane {
-    const stretches: readonly LaneStretch[] = this.#stretches;
-    return { node, stretches, restartsNs: this.#restartsNs.slice(0, STRETCHES_MAX) };
+    const intervals: readonly RoleInterval[] = this.#intervals;
+    return { node, intervals, restartsNs: this.#restartsNs.slice(0, INTERVALS_MAX) };
   }
 }
 

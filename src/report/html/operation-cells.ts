@@ -5,7 +5,7 @@ import type { HistoryEvent } from '../../../checker/index.ts';
 /** Above this number of operations, the page shows a density instead of individual points. */
 export const POINTS_MAX = 20_000;
 /** The maximum number of time intervals. Beyond it, adjacent intervals are merged. */
-const STRETCHES_MAX = 480;
+const INTERVALS_MAX = 480;
 const FIRST_WIDTH_NS = 1_000_000;
 const ROWS_PER_DECADE = 10;
 /** The latency rows range from one microsecond to a thousand seconds. */
@@ -44,7 +44,7 @@ export class OperationCells {
     let time = Math.floor(completion.time / this.#widthNs);
     this.#first = Math.min(this.#first ?? time, time);
     this.#last = Math.max(this.#last, time);
-    while (this.#last - this.#first >= STRETCHES_MAX) {
+    while (this.#last - this.#first >= INTERVALS_MAX) {
       this.#widen();
       time = Math.floor(completion.time / this.#widthNs);
     }

@@ -6,7 +6,6 @@ import { formatProgram } from '../../results/program.ts';
 import { verdictHeadline } from '../../results/verdict-headline.ts';
 import { commandOf, optionOf, withoutDefect, withoutFaults } from '../command-line.ts';
 import type { RunRecord } from '../record.ts';
-import { meaningOfExit } from '../text/exit.ts';
 import { measuredRun } from '../run-staleness.ts';
 import { describeStaleness } from '../text/staleness.ts';
 import { answersOf } from './answers.ts';
@@ -19,6 +18,7 @@ import { isolationHtml } from '../isolation/html.ts';
 import { countsOf } from '../isolation/wording.ts';
 import type { Json } from '../../../checker/index.ts';
 import type { Manifest } from '../../results/manifest.ts';
+import { describeOutcome } from '../text/run-details.ts';
 
 const ROWS_MAX = 100;
 const PHASES = ['steady', 'fault', 'recovery'] as const;
@@ -26,7 +26,7 @@ const PHASES = ['steady', 'fault', 'recovery'] as const;
 /** Builds the data of the report page. `problem` is set if the history is partly unreadable. */
 export async function pageDataOf(
   record: RunRecord,
-  usual: UsualSettings,
+  defaults: UsualSettings,
 ): Promise<{ readonly data: PageData; readonly problem: string | undefined }> {
   const { verdict, paths, historyBytes } = record;
   const history = historyBytes === undefined ? undefined : paths.history;
@@ -38,7 +38,7 @@ export async function pageDataOf(
     title: `${told(said)}: Gong`,
     headline: told(said),
     tone: toneOf(record),
-    sentence: sentenceOf(record),
+    explanation: sentenceOf(record),
     facts: factsOf(record),
     answers: answersOf(record, pass.fateOfMissedWrite),
     ...(verdict?.transactions && { isolationHtml: isolationHtml(verdict.transactions) }),
@@ -49,7 +49,7 @@ export async function pageDataOf(
     staleReads: staleness === undefined ? null : staleReadsOf(staleness),
     // If the history was not measured, the staleness that the workload recorded is shown.
     tables: tablesOf(record, staleness === undefined),
-    settings: record.manifest === undefined ? [] : settingsOf(record.manifest, usual),
+    settings: record.manifest === undefined ? [] : settingsOf(record.manifest, defaults),
     commands: commandsOf(record),
     files: filesOf(record),
   };
@@ -61,11 +61,9 @@ function toneOf({ verdict, outcome }: RunRecord): Tone {
   return outcome?.exit === 0 ? 'good' : outcome?.exit === 6 ? 'bad' : 'doubt';
 }
 
-function sentenceOf({ verdict, outcome }: RunRecord): string {
-  const exit =
-    outcome === undefined
-      ? 'the run did not finish'
-      : `exit ${outcome.exit}, ${meaningOfExit(outcome.exit)}`;
+function sentenceOf(record: RunRecord): string {
+  const { verdict, outcome } = record;
+  const exit = describeOutcome(record);
   if (verdict === undefined) return `The history was not checked: ${exit}.`;
   if (verdict.transactions !== undefined) return `${countsOf(verdict.transactions)} (${exit}).`;
   const { keys, completed, valid } = verdict;
@@ -187,16 +185,16 @@ export type UsualSettings = Readonly<Record<string, Json>>;
 /** Lists every option with its value. Options that differ from their defaults come first. */
 function settingsOf(
   { config }: Pick<Manifest, 'config'>,
-  usual: UsualSettings,
+  defaults: UsualSettings,
 ): readonly Setting[] {
   const settings = Object.entries(flat(config)).map(([name, value]): Setting => {
-    const before = flat(usual)[name];
+    const before = flat(defaults)[name];
     const isUsual = before === undefined || shown(before) === shown(value);
     const setting = { name: told(name, 80), value: shown(value) };
-    return isUsual ? setting : { ...setting, usual: shown(before) };
+    return isUsual ? setting : { ...setting, defaultValue: shown(before) };
   });
   return settings
-    .toSorted((a, b) => Number(b.usual !== undefined) - Number(a.usual !== undefined))
+    .toSorted((a, b) => Number(b.defaultValue !== undefined) - Number(a.defaultValue !== undefined))
     .slice(0, SETTINGS_MAX);
 }
 

@@ -121,7 +121,7 @@ function fromFirstOperation(charts: Charts): Charts {
     staleReads: staleReads && { ...staleReads, timeUs: earlierUs(staleReads.timeUs) },
     lanes: charts.lanes.map((lane) => ({
       ...lane,
-      stretches: lane.stretches.map(earlier),
+      intervals: lane.intervals.map(earlier),
       restartsNs: lane.restartsNs.map((ns) => ns - byNs),
     })),
     unavailable: charts.unavailable.map(earlier),

@@ -14,7 +14,7 @@ export function staleReadsOf(report: StalenessReport): StaleReads {
   return {
     headline: told(headline, 1_000),
     table: isAny && rows.length > 0 ? table : null,
-    sentences: isAny ? sentences.map((line) => told(line, 1_000)) : [],
+    properties: isAny ? sentences.map((line) => told(line, 1_000)) : [],
     worst: worst.map((line) => told(line, 1_000)),
   };
 }

@@ -122,7 +122,7 @@ export class ViolationContext {
     const to = Math.max(...shown.map(({ begin, end }) => end ?? begin));
     return {
       key: key === null ? '(the object)' : told(key),
-      sentence: told(failure.sentence, 1_000),
+      explanation: told(failure.sentence, 1_000),
       notes: notesOf(failure),
       operations: shown,
       order: stuck.lastPlaced.slice(-ORDER_MAX).map(lineOf),

@@ -36,7 +36,7 @@ function underWay(heardOf: string, isFollowed: boolean): Parameters<typeof pageO
     headline: 'IN PROGRESS',
     // Missing files are normal while the run is in progress.
     findings: [],
-    sentence: `The run is in progress and will be checked when it ends. Its last output was ${heardOf} ago.`,
+    explanation: `The run is in progress and will be checked when it ends. Its last output was ${heardOf} ago.`,
     following: isFollowed
       ? { text: 'This page reloads automatically. Stop reloading.', href: '?still' }
       : { text: 'Reload automatically.', href: '?' },

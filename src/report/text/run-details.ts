@@ -1,0 +1,37 @@
+import type { Culprit } from '../../results/verdict.ts';
+import { describeExit, hasCrashed } from '../exit-of-node.ts';
+import type { RunFacts } from '../record.ts';
+import { describeEarlyEnd } from './early-end.ts';
+import { meaningOfExit } from './exit.ts';
+import { describeFaultsInForce } from './faults.ts';
+
+/** Formats the exit code of a run, such as `exit 1, violation`. */
+export function describeOutcome({ outcome }: RunFacts): string {
+  if (outcome === undefined) return 'the run did not finish';
+  return `exit ${outcome.exit}, ${meaningOfExit(outcome.exit)}`;
+}
+
+/** Lists the problems of a run other than violations, crashes and undecided keys. */
+export function listProblems({ exits, outcome }: RunFacts): string[] {
+  const lines = (outcome?.errors ?? []).map(({ code, what, why }) => `${code} ${what}: ${why}`);
+  for (const exit of exits) if (!hasCrashed(exit)) lines.push(describeExit(exit));
+  const silent = outcome?.silentNodes ?? [];
+  if (silent.length > 0) lines.push(`final reads got no response from ${silent.join(', ')}`);
+  if (outcome?.endedEarly) lines.push(describeEarlyEnd(outcome.endedEarly));
+  if (outcome?.interrupted === true) lines.push('the run was interrupted');
+  return lines;
+}
+
+/** Lists the operation, the node and the active faults of a violation. */
+export function describeViolationSite({ operation, node, faults }: Culprit): readonly string[] {
+  return [
+    `operation: ${operation.description}, line ${operation.line} of history.jsonl`,
+    `node: ${node ?? 'unknown'}`,
+    `fault: ${describeFaultsInForce(faults)}`,
+  ];
+}
+
+/** Names a key. JUnit test cases have this name, so it must not change. */
+export function keyName(key: string | null): string {
+  return key === null ? 'the object' : `key ${key}`;
+}
