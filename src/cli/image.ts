@@ -27,7 +27,6 @@ export interface ImagesJson {
     readonly tag: string | null;
     readonly id: string | null;
     readonly sizeBytes: number | null;
-    /** True if this command built the image. */
     readonly isNew: boolean;
   }[];
 }

@@ -34,7 +34,6 @@ type ShapeFacts = Pick<NemesisShape, 'shape' | 'about' | 'nodesMin' | 'hitsLeade
   readonly evidence: readonly string[];
 };
 
-/** The output of `gong nemeses --json`. */
 export interface NemesesJson {
   readonly schema: 1;
   readonly clusters: readonly {
@@ -46,7 +45,6 @@ export interface NemesesJson {
     readonly kind: string;
     readonly about: string;
     readonly requires: Capability;
-    /** The clusters that support this fault kind. */
     readonly clusters: readonly string[];
     /** True if the user supplies the text after the colon, such as a script path. */
     readonly takesOwnWord: boolean;
@@ -81,7 +79,6 @@ function capable(requires: Nemesis['requires'], clusters: Clusters): readonly st
     .map(([name]) => name);
 }
 
-/** Formats a table with one row per fault kind. */
 export function describeNemeses(all: readonly Nemesis[], clusters: Clusters): string {
   const names = [...clusters.keys()];
   const rows = all.map(({ kind, requires, about }) => {
@@ -103,7 +100,6 @@ export function describeNemeses(all: readonly Nemesis[], clusters: Clusters): st
   ].join('\n');
 }
 
-/** Formats a table with one row per fault shape. */
 export function describeShapes(kinds: readonly Nemesis[], clusters: Clusters): string {
   return kinds
     .flatMap(({ kind, about, requires, shapes }) => [

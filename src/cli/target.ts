@@ -7,7 +7,6 @@ import { usageError } from '../lib/failure-message.ts';
 import { onSignals } from '../lib/processes/signals.ts';
 import { TARGETS } from '../targets/index.ts';
 
-/** The output of `gong target --json`. */
 export interface TargetsJson {
   readonly schema: 1;
   readonly targets: readonly {
@@ -15,14 +14,12 @@ export interface TargetsJson {
     readonly readModes: readonly string[];
     /** The path of the server executable. Null if it is not installed or is built into Gong. */
     readonly program: string | null;
-    /** True if `gong target fetch` can download the executable. */
     readonly canBeFetched: boolean;
     /** The versions that `--from` and `--to` accept, or 'commits' for any commit of Gong. */
     readonly versions: readonly string[] | 'commits';
   }[];
 }
 
-/** `gong target`: lists the systems that Gong can test. */
 export function targetListVerb(flags: { readonly json?: boolean }): ExitCode {
   const json = targetsAsJson();
   process.stdout.write(flags.json === true ? `${JSON.stringify(json)}\n` : targetsText(json));

@@ -24,7 +24,6 @@ export function workloadsVerb(name: string | undefined, flags: WorkloadsFlags): 
   return EXIT.pass;
 }
 
-/** The output of `gong workloads --json`. */
 export interface WorkloadsJson {
   readonly schema: 1;
   readonly workloads: readonly {
@@ -33,12 +32,10 @@ export interface WorkloadsJson {
     readonly finds: string;
     /** The checker model, as accepted by `gong check --model`. */
     readonly model: string;
-    /** The built-in targets that support this workload. */
     readonly targets: readonly string[];
     /** The functions that a target's clients must implement. */
     readonly functions: readonly string[];
     readonly mutations: readonly string[];
-    /** True if the clients must also support sessions. */
     readonly inSessions: boolean;
     readonly settings: readonly WorkloadSetting[];
   }[];
@@ -56,7 +53,6 @@ export function workloadsAsJson(all: readonly Workload[]): WorkloadsJson {
   };
 }
 
-/** Formats a table with one row per workload. */
 export function describeWorkloads(all: readonly Workload[]): string {
   return [
     ...formatTable([
@@ -70,7 +66,6 @@ export function describeWorkloads(all: readonly Workload[]): string {
   ].join('\n');
 }
 
-/** Formats the requirements and settings of each workload. */
 export function describeInFull(some: readonly Workload[]): string {
   return some
     .flatMap((workload) => {

@@ -8,7 +8,6 @@ export function commandOf({ argv, seed }: Pick<Manifest, 'argv' | 'seed'>): stri
   return ['npx', ...words.map(quoted)].join(' ');
 }
 
-/** Returns the run's arguments without `--defect`. */
 export function withoutDefect<T extends Pick<Manifest, 'argv'>>(run: T): T {
   const argv = run.argv.filter(
     (word, i) => !/^--defect(=|$)/.test(word) && run.argv[i - 1] !== '--defect',
@@ -16,7 +15,6 @@ export function withoutDefect<T extends Pick<Manifest, 'argv'>>(run: T): T {
   return { ...run, argv };
 }
 
-/** Returns the run's arguments without any faults. */
 export function withoutFaults<T extends Pick<Manifest, 'argv'>>(run: T): T {
   const isFault = (word: string | undefined): boolean =>
     word !== undefined && /^--(nemesis|schedule|from|to)$/.test(word);
@@ -45,7 +43,6 @@ export function optionOf(config: Manifest['config'], name: string): string {
   return typeof value === 'string' ? value : JSON.stringify(value);
 }
 
-/** Quotes one argument for a POSIX shell. */
 export function quoted(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`;
 }

@@ -11,7 +11,6 @@ export function hasCrashed({ finding }: NodeExit): boolean {
   return finding === NODE_CRASHED;
 }
 
-/** Describes in one line which node exited, when and how. */
 export function describeExit(exit: NodeExit): string {
   const { node, atNs, signal, code, explainedBy, fatalLine, isLoggedOnly } = exit;
   const at = formatInstant(atNs);

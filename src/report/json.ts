@@ -59,7 +59,6 @@ export interface RunJson {
 
 /** The output of `gong report --json`. */
 export interface ReportJson extends RunJson {
-  /** The names of the files that were written. */
   readonly files: readonly string[];
   /** One explanation for each missing or corrupt file of the run. */
   readonly missing: readonly string[];
@@ -102,7 +101,6 @@ export interface ListedRun {
   readonly seed: string | null;
 }
 
-/** The fields that identify a run in its JSON output. */
 export type RunIdentity = Pick<
   RunJson,
   'directory' | 'seed' | 'target' | 'program' | 'workload' | 'nodes' | 'plantedBug'

@@ -7,7 +7,6 @@ import type { RunRecord } from './record.ts';
 export interface MeasuredRun {
   /** Undefined if staleness was not measured. */
   readonly staleness: StalenessReport | undefined;
-  /** The reason why the measurement failed. */
   readonly problem?: string;
 }
 

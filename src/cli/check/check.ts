@@ -24,7 +24,6 @@ export interface CheckFlags extends ReadFlags, PrintFlags {
   readonly budget: string;
   readonly engine: string;
   readonly explainBudget: string;
-  /** `--no-verify` sets this flag to false. */
   readonly verify: boolean;
   /** Treats all files as logs of one history. */
   readonly merge?: boolean;
@@ -33,7 +32,6 @@ export interface CheckFlags extends ReadFlags, PrintFlags {
   readonly isolation?: string;
 }
 
-/** The analysis options shared by all files of one command. */
 type Common = Omit<AnalysisRequest, 'name' | 'paths'>;
 
 /** Checks every file, even after an error, and returns the most severe exit code. */
@@ -72,7 +70,6 @@ export async function checkVerb(files: readonly string[], flags: CheckFlags): Pr
   return worstExit(codes);
 }
 
-/** @param logs - the files of one history */
 async function checkOne(
   logs: readonly string[],
   flags: CheckFlags,

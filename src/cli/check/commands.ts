@@ -28,7 +28,6 @@ export async function historyNames(argv: readonly string[]): Promise<HistoryName
   };
 }
 
-/** Registers the commands that read recorded histories. */
 export function addHistoryCommands(
   program: Command,
   names: HistoryNames | undefined,
@@ -142,7 +141,6 @@ function addConvert(
     });
 }
 
-/** Adds the flags that control how a history file is parsed. */
 export function addReading(command: Command, names: HistoryNames | undefined): Command {
   return command
     .option(

@@ -3,7 +3,6 @@ import { CHECK_SCHEMA } from '../../results/check-line.ts';
 import { anomalySentence, forbiddenAnomalies } from '../../results/run-isolation.ts';
 import type { TransactionJson } from '../../results/transaction-line.ts';
 
-/** Builds the `--json` line for a transaction history. */
 export function isolationJson(
   file: string,
   analysis: IsolationAnalysis,

@@ -14,7 +14,6 @@ import { exitOfVerdict } from '../../results/verdict-exit.ts';
 import type * as Explain from './explain.ts';
 import { nilDecides, provedNothing, readInPart } from './notes.ts';
 
-/** The flags of `gong check` that control its output. */
 export interface PrintFlags {
   readonly json?: boolean;
   readonly verbose?: boolean;

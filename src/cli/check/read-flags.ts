@@ -4,7 +4,6 @@ import type { FirstState, FirstStates, Reading } from '../../analysis/histories/
 import { usageError } from '../../lib/failure-message.ts';
 import { integerFlag } from '../../experiments/run/flag-values.ts';
 
-/** The flags that control how a history file is parsed. */
 export interface ReadFlags {
   readonly format?: string;
   readonly nil?: 'absent' | 'unknown';

@@ -1,10 +1,8 @@
 import type { Argument, Command, Option } from 'commander';
 
-/** The values that an option or argument accepts. */
 export interface Taken {
   readonly words: readonly string[];
   readonly paths: 'files' | 'directories' | undefined;
-  /** True if the value is a comma-separated list. */
   readonly isList: boolean;
 }
 
@@ -19,7 +17,6 @@ export interface KnownOption {
 export interface KnownCommand {
   /** The subcommand path, such as `image build`; empty for gong itself. */
   readonly place: string;
-  /** The subcommands and their descriptions. */
   readonly verbs: ReadonlyMap<string, string>;
   readonly options: readonly KnownOption[];
   /** The values of the positional argument; undefined if the command has none. */

@@ -13,7 +13,6 @@ const SCRIPTS: Readonly<Record<Shell, (commands: readonly KnownCommand[]) => str
   fish: fishScript,
 };
 
-/** `gong completion`: prints a shell completion script. */
 export function completionVerb(shell: Shell, program: Command): ExitCode {
   process.stdout.write(SCRIPTS[shell](commandsOf(program, knownWords())));
   return EXIT.pass;

@@ -18,7 +18,6 @@ export interface ConvertFlags extends ReadFlags {
   readonly verbose?: boolean;
 }
 
-/** The formats that `--to` accepts. */
 export const TO_FLAGS: readonly string[] = [...WRITERS.keys()];
 
 /**

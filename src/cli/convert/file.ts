@@ -7,7 +7,6 @@ import type { Reading } from '../../analysis/histories/read.ts';
 import { writeWholeFrom } from '../../results/whole-file.ts';
 import { usageError } from '../../lib/failure-message.ts';
 
-/** The conversion options shared by all files of one command. */
 export interface Conversion {
   readonly reading: Reading;
   readonly makeWriter: () => HistoryWriter;
@@ -15,7 +14,6 @@ export interface Conversion {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** The warnings of one conversion. */
 export interface Converted {
   /** Notes on how the input was parsed. */
   readonly remarks: readonly string[];
@@ -55,7 +53,6 @@ export async function convertFile(
   return { remarks, losses: writer.losses };
 }
 
-/** The suggested fix when the output file cannot be written. */
 export const OTHER_OUTPUT =
   'pass a writable path with --output, in an existing directory with free space';
 
@@ -68,7 +65,6 @@ async function* written(
   file: string,
   parts: Omit<Conversion, 'makeWriter'> & {
     readonly writer: HistoryWriter;
-    /** Receives notes on how the input was parsed. */
     readonly remarks: string[];
   },
 ): AsyncGenerator<string, void, void> {

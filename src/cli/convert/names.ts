@@ -33,7 +33,6 @@ export function convertedNames(
   return names;
 }
 
-/** Returns the deepest directory that contains all inputs. */
 function sharedFolder(inputs: readonly string[]): string {
   const [first = [], ...others] = inputs.map((input) => path.dirname(input).split(path.sep));
   const length = first.findIndex((name, i) => others.some((its) => its[i] !== name));

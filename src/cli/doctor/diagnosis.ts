@@ -9,10 +9,8 @@ import type {
   Powers,
 } from './facts.ts';
 
-/** The result of one check of this machine. */
 export type Check = {
   readonly name: string;
-  /** A short description of what was found. */
   readonly found: string;
   /** A short description of what the checked resource is needed for. */
   readonly why: string;
@@ -24,7 +22,6 @@ export type Check = {
 
 /** Whether one kind of run works on this machine. */
 export interface Way {
-  /** The command that starts such a run. */
   readonly command: string;
   readonly works: boolean;
 }

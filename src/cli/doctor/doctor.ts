@@ -9,7 +9,6 @@ export interface DoctorFlags {
   readonly json?: boolean;
 }
 
-/** The output of `gong doctor --json`. */
 export interface DoctorJson extends Diagnosis {
   readonly schema: 1;
 }

@@ -6,7 +6,6 @@ export interface Facts {
 }
 
 export interface MachineFacts {
-  /** The value of `process.platform`. */
   readonly platform: string;
   readonly nodeVersion: string;
   readonly cores: number;
@@ -38,13 +37,11 @@ export interface DiskFacts {
   readonly freeBytes: number;
 }
 
-/** Facts about a reachable Docker engine. */
 export interface EngineFacts {
   readonly version: string;
   readonly apiVersion: string;
   /** The name of the container that Gong runs in; undefined outside a container. */
   readonly inside?: string | undefined;
-  /** Gong's images that are not built yet. */
   readonly imagesMissing: readonly string[];
   /** True if Debian packages are available, from which images can be built without a registry. */
   readonly hasPackages: boolean;

@@ -4,7 +4,6 @@ import { formatTable } from '../../report/text/table.ts';
 import type { Check, Diagnosis } from './diagnosis.ts';
 
 const LOOKS = { ok: 'green', warning: 'yellow', cannot: 'red' } as const;
-/** The width of the status column, including its margins. */
 const INDENT = ' '.repeat(11);
 
 /** Formats one row per check. Fix commands are never wrapped, so that they can be pasted. */
@@ -46,7 +45,6 @@ function linesOf(check: Check, row: string, stream: OutputStream): readonly stri
   return [first, ...detail, `${INDENT}fix  ${styleText('bold', check.fix, { stream })}`];
 }
 
-/** Wraps text at word boundaries and indents each line. */
 function wrapped(text: string, columns: number): readonly string[] {
   const lines: string[] = [];
   let line = '';

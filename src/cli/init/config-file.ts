@@ -1,17 +1,13 @@
-/** The suite that `gong init` writes. */
 export interface FirstSuite {
-  /** The value for `--target`. */
   readonly target: string;
   readonly name: string;
   /** The first workload must suit every store of this kind, because the first run uses it. */
   readonly workloads: readonly [string, ...string[]];
-  /** The options of `gong run` for this store. */
   readonly options: Readonly<Record<string, string | number>>;
   /** A comment for the generated file that suggests more faults. */
   readonly hint: string;
 }
 
-/** Generates `gong.config.ts`. */
 export function configFile({ target, name, workloads, options, hint }: FirstSuite): string {
   const written = Object.entries(options)
     .map(([option, value]) => `${option}: ${typeof value === 'number' ? value : quoted(value)}`)

@@ -157,7 +157,6 @@ function optionsFor(address: string, start: string | undefined): Record<string, 
   return { nodes: 1, basePort: port - 1 };
 }
 
-/** Writes a file unless it exists, and returns a status line. */
 function writeNew({ path: file, text }: { readonly path: string; readonly text: string }): string {
   try {
     mkdirSync(path.dirname(file), { recursive: true });

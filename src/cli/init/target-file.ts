@@ -1,7 +1,6 @@
 import { type RequestForm, templateOf } from './request-form.ts';
 import { insertExec } from './start-command.ts';
 
-/** The user's description of a store. */
 export interface KnownStore {
   readonly read: RequestForm;
   readonly write: RequestForm;

@@ -1,4 +1,3 @@
-/** The workflow file for each CI service. */
 export const WORKFLOWS = {
   github: {
     path: '.github/workflows/gong.yml',

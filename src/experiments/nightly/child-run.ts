@@ -12,7 +12,6 @@ export interface ChildRun<Result = RunJson> {
   readonly exit: number | null;
   /** The child's `--json` output; undefined if it printed none. */
   readonly result: Result | undefined;
-  /** The errors that the child reported, in order. */
   readonly errors: readonly RunError[];
   readonly seconds: number;
 }

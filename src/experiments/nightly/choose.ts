@@ -1,7 +1,6 @@
 import type { Cell } from './cells.ts';
 import type { PastRun } from './night-log.ts';
 
-/** The next run to perform. */
 export interface Choice {
   readonly cell: Cell;
   readonly seed: string;

@@ -23,15 +23,17 @@ import { makeDirectory } from '../../report/failure/files.ts';
 /** The same command resumes an unfinished nightly run within this time. */
 const RESUMED_MS = 24 * 3600 * 1000;
 
-export interface NightOptions {
+export interface SuiteRunOptions {
   /** The suite, with the combinations of all shards. */
   readonly suite: ReadSuite;
   readonly shard: Shard;
   readonly resultsDir: string;
-  /** The value of `--seed`. */
   readonly seed: string | undefined;
   /** The retention time from `--keep`; Infinity deletes nothing. */
   readonly keptMs: number;
+}
+
+export interface NightOptions extends SuiteRunOptions {
   readonly versionOf: (cell: Cell) => string;
   readonly buildOf?: NightParts['buildOf'];
   readonly runJob: RunJob;
@@ -41,7 +43,7 @@ export interface NightOptions {
 
 /** Runs a suite in child processes, and posts its digest unless a signal interrupts it. */
 export async function runNightlySuite(
-  options: Pick<NightOptions, 'suite' | 'shard' | 'resultsDir' | 'seed' | 'keptMs'>,
+  options: SuiteRunOptions,
 ): Promise<SavedNight> {
   const { suite, resultsDir } = options;
   const revision = (await gongRevision()) ?? 'unknown';

@@ -52,7 +52,6 @@ export function chanceOfFewer(tonight: Caught, earlier: Caught): number {
   return Math.min(1, chance);
 }
 
-/** Returns the natural logarithm of the binomial coefficient. */
 function logChoose(n: number, k: number): number {
   let sum = 0;
   for (let i = 1; i <= k; i++) sum += Math.log((n - k + i) / i);

@@ -75,7 +75,6 @@ export function digestOf(result: NightResult): string {
   ].join('\n');
 }
 
-/** Returns the URL of the current CI job. */
 function jobPage(): string | undefined {
   const { env } = process;
   const run = env['GITHUB_RUN_ID'];

@@ -8,7 +8,6 @@ export const NIGHTS = 'nights';
 /** The maximum depth at which results directories are searched. */
 const DEPTH_MAX = 6;
 
-/** The location of one machine's results. */
 export interface NightSource {
   /** The directory that contains the log and the directories of the nightly runs. */
   readonly nights: string;
@@ -20,7 +19,6 @@ export interface NightSource {
   readonly isNamed: boolean;
 }
 
-/** Finds the nightly runs in or below a directory. */
 export function findNights(directory: string): readonly NightSource[] {
   if (existsSync(path.join(directory, RESULT)) || isUnfinishedNight(directory)) {
     return [{ ...sourceOfNight(directory), isNamed: true }];

@@ -22,7 +22,6 @@ interface FailedRun {
   readonly known: FaultsKnown;
   /** The arguments of `gong run`, without the faults. */
   readonly words: readonly string[];
-  /** The path prefix of the run's schedule files. */
   readonly prefix: string;
 }
 

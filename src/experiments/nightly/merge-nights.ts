@@ -19,7 +19,6 @@ import { makeDirectory } from '../../report/failure/files.ts';
 
 interface MergeOptions {
   readonly resultsDir: string;
-  /** Accepts shards that look outdated. */
   readonly force?: boolean;
   /** The suite to merge; defaults to the suite that ran last. */
   readonly suite?: string;

@@ -7,7 +7,6 @@ import { cannotWrite } from '../../results/write-error.ts';
 /** A tested program and the name of its target in the suite. */
 export type TargetProgram = TestedProgram & { readonly target: string };
 
-/** The log entry of one run in a nightly suite. */
 export interface PastRun {
   readonly type: 'run';
   /** The directory name of the nightly run. */
@@ -24,7 +23,6 @@ export interface PastRun {
   readonly seconds: number;
   /** Null if the run reported no exit code. */
   readonly exit: number | null;
-  /** The name of the run's finding. */
   readonly finding?: string;
   /** The most serious kind of violation that `--expect` does not cover. */
   readonly anomaly?: AnomalyKind;

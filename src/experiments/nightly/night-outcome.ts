@@ -17,7 +17,6 @@ export function decideNight(runs: readonly PastRun[], problems: readonly Reason[
   return decideOutcome(runs.map(countRun), [...listAbandoned(runs), ...problems]);
 }
 
-/** Adds reasons to an outcome that is already decided. */
 export function withReasons<Outcome extends SetOutcome>(
   outcome: Outcome,
   more: readonly Reason[],
@@ -31,7 +30,6 @@ export function infrastructureReason(text: string): Reason {
   return { exit: EXIT.infrastructure, subject: null, text };
 }
 
-/** Returns one reason for each abandoned target. */
 export function listAbandoned(runs: readonly PastRun[]): readonly Reason[] {
   const byTarget = new Map(
     runs.flatMap((run) => (run.abandoned === undefined ? [] : [[run.abandoned, run] as const])),

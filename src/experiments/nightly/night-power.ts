@@ -4,7 +4,6 @@ import { CLIENT_BUGS } from '../../targets/client-bugs.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import { hasTested } from './has-tested.ts';
 
-/** The self-test results of a nightly run. */
 export interface NightPower {
   /** The numbers of planted and detected bugs. */
   readonly controls: Caught;

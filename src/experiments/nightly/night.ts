@@ -213,7 +213,6 @@ export class Night {
     return { cell, seed, purpose: 'control', words, why, marks };
   }
 
-  /** Returns the next attempt to reproduce a finding. */
   async #nextRepeat(cells: readonly Cell[]): Promise<Job | undefined> {
     const spentS = this.runs
       .filter(({ purpose }) => purpose === 'repeat')

@@ -135,10 +135,17 @@ async function runMachine(
       return { facts, seconds: RUN_SECONDS };
     };
     const budgetNs = budgetRuns * RUN_SECONDS * 1e9;
-    const suite = { name: 's', file: undefined, budgetNs, cells: CELLS, leftOut: [] };
-    const options = { suite, shard, resultsDir, runJob, signals, seed: undefined };
-    const rest = { keptMs: Infinity, versionOf: () => 'v', say: () => {} };
-    const saved = await conductNight({ ...options, ...rest }).catch((error: unknown) => {
+    const saved = await conductNight({
+      suite: { name: 's', file: undefined, budgetNs, cells: CELLS, leftOut: [] },
+      shard,
+      resultsDir,
+      runJob,
+      signals,
+      seed: undefined,
+      keptMs: Infinity,
+      versionOf: () => 'v',
+      say: () => {},
+    }).catch((error: unknown) => {
       if (error instanceof Killed) return undefined;
       throw error;
     });

@@ -10,7 +10,6 @@ import { measurePower } from './night-power.ts';
 import type { NightFinding, NightResult } from './result.ts';
 import { describeCrashes, describePower, describePrograms } from './text.ts';
 
-/** The number of earlier nightly runs in the trend table. */
 const NIGHTS_SHOWN = 60;
 const RUNS_SHOWN = 20;
 
@@ -85,7 +84,6 @@ function list(title: string, lines: readonly string[]): Html {
     </ul>`;
 }
 
-/** Renders the table of earlier nightly runs, newest first. */
 function trend({ runs, marks }: NightLog, { suite, night: current }: NightResult): Html {
   const nights = [
     ...new Set(

@@ -5,7 +5,6 @@ export interface Attempt {
   readonly faults: readonly number[];
 }
 
-/** The faults of the run that failed. */
 export interface FaultsKnown {
   readonly count: number;
   /** The faults that were active at the time of the violation. */
@@ -83,7 +82,6 @@ export function bestAttempt(
   return { attempt: best, tried: triedOf(best) };
 }
 
-/** Returns the distinct initial attempts, simplest first. */
 function firstAttempts(faults: FaultsKnown): readonly Attempt[] {
   const all = [[], faults.inForce, allOf(faults)].map((some) => attemptWith(some, faults));
   return [...new Map(all.map((attempt) => [attempt.name, attempt])).values()];

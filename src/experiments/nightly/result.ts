@@ -23,7 +23,6 @@ export interface NightResult extends SetOutcome, NightPower {
   readonly simulated?: readonly SimulatedRun[];
   /** The number of passed search runs that no longer count because the target changed. */
   readonly supersededRuns?: number;
-  /** The version of each system that was tested. */
   readonly programs?: readonly TargetProgram[];
 }
 
@@ -92,7 +91,6 @@ export interface NightContext {
 export type ShardResult = NightResult &
   Required<Pick<NightResult, 'shard' | 'combinations' | 'simulated'>>;
 
-/** Derives the result of a nightly run from its log. */
 export function summarizeNight(
   log: Pick<NightLog, 'runs' | 'marks'>,
   context: NightContext,

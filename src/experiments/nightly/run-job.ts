@@ -13,7 +13,6 @@ import { simulatedMarks } from './simulated-runs.ts';
 /** The error code of a failed write, such as on a full disk. Every further run would fail too. */
 export const CANNOT_WRITE = 'GONG-E041';
 
-/** One scheduled run of a nightly suite. */
 export interface Job {
   readonly cell: Cell;
   readonly seed: string;
@@ -27,7 +26,6 @@ export interface Job {
 export interface JobResult {
   readonly facts: RunFacts;
   readonly seconds: number;
-  /** The error message if the run could not write its results. */
   readonly writeError?: string | undefined;
 }
 

@@ -60,7 +60,6 @@ function targetsOf({ targets = ['raft'] }: SuiteConfig): readonly {
   return targets.map((entry) => (typeof entry === 'string' ? { target: entry } : entry));
 }
 
-/** Returns the default amount of simulated time, in seconds. */
 export function usualAmountS(budgetS: number): number {
   return TIMES_BUDGET * budgetS;
 }
@@ -78,7 +77,6 @@ export function seedRanges({ id, simulated }: Cell, night: string): readonly str
   return Array.from({ length: runs }, (_, run) => rangeOf(first + run * seedsPerRun, seedsPerRun));
 }
 
-/** Returns the seed range of a self-test. */
 export function controlRange(seed: string): string {
   return rangeOf(numberFrom(seed), CONTROL_SEEDS);
 }

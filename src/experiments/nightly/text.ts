@@ -51,7 +51,6 @@ export function describeCrashes({ controlCrashes = [] }: NightResult): readonly 
   );
 }
 
-/** Returns one line for each tested system, with its version. */
 export function describePrograms({ programs = [] }: NightResult): readonly string[] {
   return programs.map(
     (program) => `Target ${program.target}: ${formatProgram({ target: program.target, program })}`,

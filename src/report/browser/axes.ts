@@ -30,7 +30,6 @@ function formatTimeTick(seconds: number, step: number): string {
   return `${Math.floor(minutes / 60)}:${String(minutes % 60).padStart(2, '0')} h`;
 }
 
-/** Returns the shared time axis and the given vertical axis. */
 export function axes(vertical: uPlot.Axis): uPlot.Axis[] {
   const style = {
     font: FONT,

@@ -18,7 +18,6 @@ export interface PageData {
   /** The isolation report. It is the only markup in the data and is already escaped. */
   readonly isolationHtml?: string;
   readonly violations: readonly Violation[];
-  /** The number of failed keys that `violations` omits. */
   readonly violationsLeftOut: number;
   /** Sanity checks, thresholds, crashes and other results. */
   readonly findings: readonly Finding[];
@@ -31,7 +30,6 @@ export interface PageData {
   readonly files: readonly string[];
 }
 
-/** The data of the page that compares several runs. */
 export interface SideBySide {
   readonly title: string;
   readonly runs: readonly SideRun[];
@@ -43,7 +41,6 @@ export interface SideBySide {
 
 export interface SideRun {
   readonly name: string;
-  /** The URL of the run's own report. */
   readonly href: string;
   readonly headline: string;
   readonly tone: Tone;
@@ -76,7 +73,6 @@ export interface Table {
   readonly note?: string;
 }
 
-/** The staleness of the reads in the whole history. */
 export interface StaleReads {
   /** A summary such as `380 of 1673 reads were stale, 22.7 %: by up to 1.52 s`. */
   readonly headline: string;
@@ -84,7 +80,6 @@ export interface StaleReads {
   readonly table: Table | null;
   /** The consistency properties of the whole history, one per line. */
   readonly properties: readonly string[];
-  /** The stalest reads, worst first. */
   readonly worst: readonly string[];
 }
 
@@ -100,7 +95,6 @@ export interface Command {
   readonly command: string;
 }
 
-/** A fault that was injected. */
 export interface PageFault {
   /** The fault's number, from 1. */
   readonly number: number;
@@ -117,7 +111,6 @@ export interface PageFault {
 
 export const OUTCOMES = ['ok', 'fail', 'info'] as const;
 
-/** The data of all charts that share the run's time axis. */
 export interface Charts {
   readonly startNs: number;
   readonly endNs: number;
@@ -158,7 +151,6 @@ export interface StalePoints {
   /** The line of the invocation in `history.jsonl`. */
   readonly line: readonly number[];
   readonly nodes: readonly string[];
-  /** The number of less stale reads that are not drawn. */
   readonly leftOut: number;
 }
 
@@ -216,7 +208,6 @@ export interface Violation {
   readonly explanation: string;
   /** Further details from the checker, one per line. */
   readonly notes: readonly string[];
-  /** The operations in invocation order. */
   readonly operations: readonly PageOperation[];
   /** The history lines of the last operations in the longest valid linearization. */
   readonly order: readonly number[];

@@ -41,7 +41,6 @@ export function button(text: string, label: string, onClick: () => void): HTMLBu
   return element;
 }
 
-/** Creates a page section with a linkable heading. */
 export function section(id: string, title: string, ...children: readonly Child[]): HTMLElement {
   return h(
     'section',

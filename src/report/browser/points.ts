@@ -3,7 +3,6 @@ import type uPlot from 'uplot';
 /** The maximum distance between the cursor and a point, in pixels. */
 const NEAR = 12;
 
-/** Clips drawing to the plot area. */
 export function drawClipped(plot: uPlot, draw: () => void): void {
   const { ctx, bbox } = plot;
   ctx.save();

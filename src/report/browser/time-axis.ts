@@ -15,11 +15,9 @@ export interface TimeChart {
   readonly height: number;
   readonly options: Omit<uPlot.Options, 'width' | 'height'>;
   readonly data: uPlot.AlignedData;
-  /** Describes the data under the cursor. */
   readonly onCursor?: (chart: uPlot) => string;
 }
 
-/** The chart data of one run. */
 export interface ChartedRun {
   /** The label of the run's charts on a page with several runs. */
   readonly name?: string;
@@ -39,7 +37,6 @@ interface ChartSlot {
 /** Charts are grouped by kind rather than by run, so that runs are easy to compare. */
 const KINDS = [latencyChart, staleChart, throughputChart, lanesChart] as const;
 
-/** A group of charts with a shared time range and cursor. */
 export class TimeAxis {
   readonly element: HTMLElement;
   readonly #plots: uPlot[] = [];
@@ -164,7 +161,6 @@ export class TimeAxis {
   }
 }
 
-/** Draws a background band for the duration of each fault. */
 function drawFaults(plot: uPlot, faults: readonly PageFault[]): void {
   const { ctx, bbox } = plot;
   ctx.save();

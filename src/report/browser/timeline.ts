@@ -2,7 +2,6 @@ import type { PageOperation, Violation } from './data.ts';
 import { h, s } from './dom.ts';
 import { layoutTimeline, type TimelineBar, type TimelineLayout } from './timeline-layout.ts';
 
-/** Returns the width of the lane labels, in pixels. */
 export function namesWidth({ operations }: Violation): number {
   return Math.min(130, Math.max(...operations.map(({ client }) => client.length)) * 6.6 + 14);
 }

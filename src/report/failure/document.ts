@@ -28,13 +28,11 @@ export interface FailureParts {
 export interface ExplainParts {
   readonly verdict: JudgeVerdict;
   readonly failures: readonly FailureParts[];
-  /** The bug that was planted in the nodes. */
   readonly plantedBug?: string | undefined;
   /** The prefix of the image files: `explain` gives `explain-1.svg`. */
   readonly stem: string;
 }
 
-/** The name and contents of one file of the explanation. */
 export interface ExplainFile {
   readonly name: string;
   readonly text: string;

@@ -208,7 +208,6 @@ class Extract {
   }
 }
 
-/** Assigns a unique file name to each key. */
 function namesOf(keys: readonly (string | null)[]): ReadonlyMap<string | null, string> {
   const names = new Map<string | null, string>();
   const taken = new Set<string>();

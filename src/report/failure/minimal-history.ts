@@ -29,7 +29,6 @@ export class MinimalHistory {
     return this.#mark === undefined ? undefined : plantedBugIn(this.#mark);
   }
 
-  /** True once all original events have been added. */
   get isWhole(): boolean {
     return this.#originals.size === this.#wanted.size;
   }

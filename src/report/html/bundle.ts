@@ -1,7 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 
-/** The bundled script and style sheet of the report page. */
 export interface PageBundle {
   readonly script: string;
   readonly style: string;

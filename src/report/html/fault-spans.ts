@@ -17,7 +17,6 @@ export interface FaultSpan {
   readonly endNs: number | null;
 }
 
-/** Collects the faults of a history, one event at a time. */
 export class FaultSpans {
   readonly #spans: FaultSpan[] = [];
 

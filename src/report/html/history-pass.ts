@@ -20,7 +20,6 @@ export interface HistoryPass {
   readonly faults: readonly FaultSpan[];
   /** Whether other operations saw the write that the stalest read missed. */
   readonly fateOfMissedWrite: string | undefined;
-  /** The reason if only part of the history could be read. */
   readonly problem: string | undefined;
 }
 

@@ -5,7 +5,6 @@ import type { RunRecord } from '../record.ts';
 import { pageDocument } from './document.ts';
 import { pageDataOf } from './page-data.ts';
 
-/** The report format for `report.html`. */
 export const reportPage: ReportFormat = {
   name: 'report.html',
   isDue: (_, { html = true }) => html,

@@ -5,7 +5,6 @@ import { type ClusterEvent, readClusterLog } from '../../results/cluster-log.ts'
 /** The maximum number of role changes per node. An election loop would otherwise fill the page. */
 const INTERVALS_MAX = 1_000;
 
-/** Builds the lane of one node from its status events. */
 class NodeLane {
   readonly #intervals: { startNs: number; endNs: number; role: string; term: number | null }[] = [];
   readonly #restartsNs: number[] = [];

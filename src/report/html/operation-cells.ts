@@ -56,7 +56,6 @@ export class OperationCells {
     return this.#total === 0;
   }
 
-  /** Returns the chart data. */
   result(): Pick<Charts, 'functions' | 'points' | 'density' | 'throughput'> {
     const hasPoints = this.#total <= POINTS_MAX;
     return {

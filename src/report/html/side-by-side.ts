@@ -16,14 +16,12 @@ import { pageDocument } from './document.ts';
 import { pageDataOf } from './page-data.ts';
 import { told } from './texts.ts';
 
-/** A run with its name and the URL of its report. */
 export interface NamedRun {
   readonly name: string;
   readonly href: string;
   readonly record: RunRecord;
 }
 
-/** Renders a page that shows several runs on one time axis. */
 export async function sideBySidePage(runs: readonly NamedRun[]): Promise<string> {
   const pages: PageData[] = [];
   // The runs are read in sequence to limit memory use.

@@ -6,7 +6,6 @@ import { told } from './texts.ts';
 /** The maximum number of drawn points. More would only hide each other. */
 const POINTS_MAX = 5_000;
 
-/** Builds the text and the table of the stale reads section. */
 export function staleReadsOf(report: StalenessReport): StaleReads {
   const { headline, header, rows, sentences, worst } = describeStaleReads(report);
   const isAny = hasAnomalies(report);

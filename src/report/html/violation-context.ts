@@ -19,7 +19,6 @@ const ORDER_MAX = 20;
 /** The labels of the synthetic operation that summarizes the earlier history. */
 const OWN = { client: 'before', node: 'synthetic' } as const;
 
-/** The invocation and completion events of one operation. */
 interface Passing {
   readonly invoke: HistoryEvent;
   completion: HistoryEvent | undefined;

@@ -15,7 +15,6 @@ import {
 const EXAMPLES_MAX = 3;
 const PICTURE_WIDTH = 76;
 
-/** Formats the result as plain text that ends with a newline. */
 export function isolationText(
   result: IsolationResult,
   {

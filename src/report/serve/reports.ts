@@ -29,7 +29,6 @@ export async function makeReport(directory: string, isFollowed: boolean): Promis
   return { text, againS: Math.max(FOLLOWING_S_MIN, seconds) };
 }
 
-/** Returns the page overrides for a run in progress. */
 function underWay(heardOf: string, isFollowed: boolean): Parameters<typeof pageOf>[2] {
   return {
     title: 'in progress: Gong',

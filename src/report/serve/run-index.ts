@@ -2,7 +2,6 @@ import { stat } from 'node:fs/promises';
 import path from 'node:path';
 import { type ListedRun, readListed, runDirectories } from '../index.ts';
 
-/** The filter of the run list. */
 export interface RunFilter {
   /** `valid`, `invalid`, `unknown` or `none`; any other value matches all runs. */
   readonly verdict: string;
@@ -14,13 +13,11 @@ export interface RunFilter {
 
 export interface RunPage {
   readonly runs: readonly ListedRun[];
-  /** True if more runs match. */
   readonly hasMore: boolean;
   /** The number of all runs, whether they match or not. */
   readonly total: number;
 }
 
-/** The number of directories that are read concurrently. */
 const AT_ONCE = 16;
 
 /**

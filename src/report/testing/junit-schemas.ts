@@ -3,10 +3,8 @@ import { join } from 'node:path';
 import { validateXML } from 'xmllint-wasm';
 
 const TESTDATA = join(import.meta.dirname, '../testdata');
-/** The schemas of the strictest JUnit consumers. */
 export const SCHEMAS: readonly string[] = ['jenkins-junit.xsd', 'junit-ant.xsd'];
 
-/** Returns the schema violations of a JUnit document. */
 export async function objections(xml: string): Promise<readonly string[]> {
   const found: string[] = [];
   for (const name of SCHEMAS) {

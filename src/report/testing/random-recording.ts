@@ -31,7 +31,6 @@ const INITIAL_STATES: Readonly<Record<string, Json>> = {
   mutex: true,
 };
 
-/** An event with its line in the file. */
 export interface RecordedEvent extends HistoryEvent {
   readonly line: number;
 }

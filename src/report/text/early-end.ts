@@ -2,7 +2,6 @@ import type { EarlyEnd } from '../../results/cluster-log.ts';
 import { assertNever } from '../../lib/assert.ts';
 import { formatInstant } from '../../lib/duration.ts';
 
-/** Describes in one line why a run stopped early. */
 export function describeEarlyEnd(end: EarlyEnd): string {
   const at = formatInstant(end.atNs);
   switch (end.type) {

@@ -49,7 +49,6 @@ export function describeFaultInForce(
   return `${name}${of}, ${format(start)} to ${heal === null ? 'the end' : format(heal)}`;
 }
 
-/** Lists the active faults, or states that there were none. */
 export function describeFaultsInForce(faults: readonly FaultWindow[]): string {
   return faults.length === 0
     ? 'no fault was active'

@@ -7,7 +7,6 @@ import { stillPossible } from '../../analysis/staleness/promises.ts';
 import type { ReportedStaleRead, StalenessReport } from '../../analysis/staleness/report.ts';
 import type { StaleRow } from '../../analysis/staleness/rows.ts';
 
-/** The formatted staleness of a history's reads. */
 export interface StaleReadsText {
   /** A summary such as `380 of 1673 reads were stale, 22.7 %: by up to 1.52 s`. */
   readonly headline: string;

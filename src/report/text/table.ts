@@ -1,7 +1,6 @@
 export interface TableOptions {
   /** Returns whether the column with this index is aligned to the right. */
   readonly alignRight?: (column: number) => boolean;
-  /** The text before each row. */
   readonly indent?: string;
   /** The text between columns. Default: two spaces. */
   readonly separator?: string;

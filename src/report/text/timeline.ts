@@ -7,7 +7,6 @@ const GAP = 3;
 /** The maximum timeline width in Markdown documents. */
 const WIDTH_MAX = 118;
 const LABEL_MAX = 28;
-/** The maximum number of operations in a terminal timeline. */
 const DRAWN_MAX = 12;
 
 /**

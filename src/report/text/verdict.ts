@@ -209,7 +209,6 @@ const WHY: Readonly<Record<UndecidedReason, string>> = {
   witness: 'the linearization failed its replay, which is a bug in Gong',
 };
 
-/** The maximum number of keys listed per reason. */
 const UNKNOWN_MAX = 5;
 
 function explainUnknown(verdict: JudgeVerdict): readonly string[] {

@@ -108,7 +108,6 @@ function nearestName(name: string, known: readonly string[]): string | undefined
   return nearest?.word;
 }
 
-/** Returns the Levenshtein distance. */
 function distance(a: string, b: string): number {
   let row = Array.from({ length: b.length + 1 }, (_, i) => i);
   for (const [i, letter] of a.split('').entries()) {

@@ -56,7 +56,6 @@ export const CONFIG: z.ZodType<GongConfig> = z.strictObject({
   suites: z.record(word, suite),
 });
 
-/** All valid property names, for suggestions after a typo. */
 export const NAMES: readonly string[] = [
   'suites',
   ...Object.keys(suite.shape),
