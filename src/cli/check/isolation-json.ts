@@ -6,7 +6,7 @@ import type { TransactionJson } from '../../results/transaction-line.ts';
 export function isolationJson(
   file: string,
   analysis: IsolationAnalysis,
-  remarks: readonly string[],
+  notes: readonly string[],
 ): TransactionJson {
   const { result, interpretation, undecided, torn, readNs, elapsedNs, verifyNs } = analysis;
   const { valid, completed, crashed } = result;
@@ -14,7 +14,7 @@ export function isolationJson(
     schema: CHECK_SCHEMA,
     file,
     torn,
-    remarks,
+    remarks: notes,
     readNs,
     elapsedNs,
     verifyNs,

@@ -42,9 +42,7 @@ export interface NightOptions extends SuiteRunOptions {
 }
 
 /** Runs a suite in child processes, and posts its digest unless a signal interrupts it. */
-export async function runNightlySuite(
-  options: SuiteRunOptions,
-): Promise<SavedNight> {
+export async function runNightlySuite(options: SuiteRunOptions): Promise<SavedNight> {
   const { suite, resultsDir } = options;
   const revision = (await gongRevision()) ?? 'unknown';
   process.env[ARGV_FROM] = `${suite.file ?? 'gong nightly'}, suite ${suite.name}`;

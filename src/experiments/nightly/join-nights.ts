@@ -90,8 +90,8 @@ function joinFindings(all: readonly NightFinding[]): readonly NightFinding[] {
       const [again = null] = alike
         .flatMap((finding) => finding.again ?? [])
         .toSorted((a, b) => b.failed / Math.max(1, b.runs) - a.failed / Math.max(1, a.runs));
-      const sentence = alike.find((finding) => finding.sentence !== null)?.sentence ?? null;
-      return { name, sentence, runs: alike.flatMap(({ runs }) => runs), again };
+      const text = alike.find((finding) => finding.sentence !== null)?.sentence ?? null;
+      return { name, sentence: text, runs: alike.flatMap(({ runs }) => runs), again };
     })
     .toSorted((a, b) => b.runs.length - a.runs.length);
 }

@@ -69,8 +69,8 @@ export async function readCrash(cell: Cell, directory: string): Promise<string |
   return nameCrash(cell.target, await readFatalLine(record));
 }
 
-export function sentenceField(sentence: string | undefined): Pick<PastRun, 'sentence'> {
-  return sentence === undefined || sentence === '' ? {} : { sentence };
+export function sentenceField(text: string | undefined): Pick<PastRun, 'sentence'> {
+  return text === undefined || text === '' ? {} : { sentence: text };
 }
 
 async function readFatalLine({ exits, paths }: RunRecord): Promise<string | undefined> {

@@ -29,8 +29,14 @@ test('a nightly run searches each simulated seed range once', () => {
 test('a simulated violation becomes a finding with its seed and reproduction command', () => {
   const words = simulatedWords(CELL, '5..7');
   expect(words.join(' ')).toBe('--sim-time 60s --workload kv --seeds 5..7 --no-corpus');
-  const sentence = 'n1 and n2 lead in term 3.';
-  const violation = { invariant: 'election-safety', section: '', sentence, atNs: 1, nodes: [] };
+  const text = 'n1 and n2 lead in term 3.';
+  const violation = {
+    invariant: 'election-safety',
+    section: '',
+    sentence: text,
+    atNs: 1,
+    nodes: [],
+  };
   const failure = {
     violation: { ...violation, nodes: [nodeId('n1')] },
     seed: '6',
