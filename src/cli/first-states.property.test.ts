@@ -84,15 +84,16 @@ async function outcomeOf(
 ): Promise<{ readonly promised: unknown; readonly kept: unknown }> {
   const flags = { ...named, ...flagsIn(remark) };
   if (remark.startsWith('linearizable')) return { promised: true, kept: await verdictOf(flags) };
-  if (remark.startsWith('the model was guessed')) {
+  if (/^the .*model/.test(remark)) {
     return { promised: [true, false], kept: [valid, await verdictOf(flags)] };
   }
-  const [, of, legal] = /^of (\d+) keys? that failed (\d+)/.exec(remark) ?? [];
+  // The hint starts with the numbers of invalid keys and of keys that its flags make valid.
+  const counts = (remark.match(/\d+/g) ?? []).slice(0, 2).map(Number);
   const reading = await readingOf(flags);
   const again = await judgeFile(file, { reading, model: flags.model, isHinting: false });
   const failed = new Set(failures.map(({ key }) => key));
   const still = again.verdict.failures.filter(({ key }) => failed.has(key)).length;
-  return { promised: [Number(of), Number(legal)], kept: [failed.size, failed.size - still] };
+  return { promised: counts.toSorted((a, b) => b - a), kept: [failed.size, failed.size - still] };
 }
 
 /** Counts the hints of all models, because the few histories of one model may produce none. */

@@ -85,7 +85,7 @@ test('gong ls fits the terminal width and drops the verdict and directory column
 });
 
 test('gong ls removes control characters that come from run files', () => {
-  // oxlint-disable-next-line no-control-regex -- control characters are what it is about
+  // oxlint-disable-next-line no-control-regex -- the pattern must match control characters
   expect(shownIn(undefined).join('')).not.toMatch(/[\u0000-\u001F]/);
 });
 

@@ -159,6 +159,6 @@ function duration(ns: number | null): string {
 
 /** Replaces control characters, because names come from untrusted files. */
 function oneLine(cell: string): string {
-  // oxlint-disable-next-line no-control-regex -- control characters are what it is about
+  // oxlint-disable-next-line no-control-regex -- the pattern must match control characters
   return cell.replaceAll(/[\u0000-\u001F\u007F-\u009F]/g, '?').slice(0, 200);
 }

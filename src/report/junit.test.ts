@@ -60,7 +60,7 @@ test('sanity checks, thresholds, node exits and errors become test cases with va
   expect(xml).toMatch(/<testcase name="ok\(read\) &gt; 9%"[^>]*\/>/);
   expect(xml).toMatch(/<testcase name="GONG-E034 \(1\)"[^>]*>\s*<error/);
   expect(xml).toContain('node n3 exited unexpectedly at 3.000 s: SIGSEGV');
-  // oxlint-disable-next-line no-control-regex -- what XML cannot hold
+  // oxlint-disable-next-line no-control-regex -- the pattern must match control characters
   expect(xml).not.toMatch(/[\u0000-\u0008\u000B\u000C\u000E-\u001F]/);
 });
 

@@ -56,7 +56,7 @@ export function printable(text: string): string {
       // GitHub's runner obeys `##[command]` anywhere in a line.
       .replaceAll('##[', '## [')
       .replaceAll(/\r\n|[\n\r\u2028\u2029]/g, ' ')
-      // oxlint-disable-next-line no-control-regex -- control characters are what it is about
+      // oxlint-disable-next-line no-control-regex -- the pattern must match control characters
       .replaceAll(/[\u0000-\u001F\u007F-\u009F\u202A-\u202E\u2066-\u2069]/g, '\uFFFD')
   );
 }

@@ -82,7 +82,7 @@ test('the summary escapes Markdown, HTML and terminal sequences from the history
   const prose = summary.replaceAll(/^(`{3,})[a-z]*\n[\s\S]*?\n\1$/gm, '');
   expect(prose).not.toMatch(/(?<!\\)<b>/);
   expect(prose).toContain(String.raw`\|\``);
-  // oxlint-disable-next-line no-control-regex -- what a terminal obeys
+  // oxlint-disable-next-line no-control-regex -- the pattern must match control characters
   expect(summary).not.toMatch(/[\u0000-\u0009\u000B-\u001F\u202E]/);
   expect(summary).not.toMatch(/^::error/m);
 });

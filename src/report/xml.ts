@@ -54,7 +54,7 @@ function attributeText(text: string): string {
 }
 
 /** XML 1.0 cannot represent lone surrogates, most control characters, U+FFFE or U+FFFF. */
-// oxlint-disable-next-line no-control-regex -- control characters are what it is about
+// oxlint-disable-next-line no-control-regex -- the pattern must match control characters
 const FORBIDDEN = /[\u0000-\u0008\u000B\u000C\u000E-\u001F\uFFFE\uFFFF]/g;
 
 function allowed(text: string): string {

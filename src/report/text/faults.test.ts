@@ -46,16 +46,15 @@ const members = {
 };
 
 test('a membership fault is described with the final voters and the duration of the change', () => {
-  expect(describeFault(fault({ members, requests: [request({})] }))).toBe(
-    'fault 3  membership:replace  on n2, n6  2.000 s to 3.000 s: 3 of its operations did not ' +
-      'succeed, n1, n3, n6 voted after 120 ms',
+  expect(describeFault(fault({ members, requests: [request({})] }))).toMatch(
+    /^fault 3 {2}membership:replace {2}on n2, n6 {2}2\.000 s to 3\.000 s: 3 .*n1, n3, n6.*120 ms$/,
   );
 });
 
 test("a rejected membership change is described with the store's error", () => {
   const outcome = { type: 'refused', error: '409 "another change is under way"' } as const;
-  expect(describeFault(fault({ members, requests: [request({ outcome })] }))).toContain(
-    'asked for n1, n3, n6 to vote: refused (409 "another change is under way")',
+  expect(describeFault(fault({ members, requests: [request({ outcome })] }))).toMatch(
+    /n1, n3, n6.*409 "another change is under way"/,
   );
 });
 
@@ -73,7 +72,7 @@ test('a leadership transfer is described with each new leader, its term and the 
       requests: round,
     }),
   );
-  expect(told).toContain('n2 led term 4 after 120 ms, n3 led term 5 after 1.00 ms');
+  expect(told).toMatch(/n2 .*term 4 .*120 ms, n3 .*term 5 .*1\.00 ms/);
 });
 
 test('clock, CPU, memory and restart faults are described with the observations on their victims', () => {
@@ -92,39 +91,27 @@ test('clock, CPU, memory and restart faults are described with the observations 
     { type: 'clock', ...look, aheadNs } as const,
   ];
   const required = ['clock-jumped'];
-  expect(told('clock', { required, seen: clock(20 * SECOND) })).toBe(
-    'the clock of n2 was 20.0 s ahead',
-  );
-  expect(told('clock', { required, seen: clock(-20 * SECOND) })).toBe(
-    'the clock of n2 was 20.0 s behind',
-  );
+  expect(told('clock', { required, seen: clock(20 * SECOND) })).toMatch(/n2.*20\.0 s ahead/);
+  expect(told('clock', { required, seen: clock(-20 * SECOND) })).toMatch(/n2.*20\.0 s behind/);
   // Throttling from an earlier fault is not counted.
   const throttled = [
     { ...shortage, ...before, throttledNs: 3 * SECOND },
     { ...shortage, ...look, throttledNs: 4 * SECOND },
   ];
-  expect(told('cpu', { required: ['cpu-throttled'], seen: throttled })).toBe(
-    'n2 stood still for 1.00 s',
-  );
+  expect(told('cpu', { required: ['cpu-throttled'], seen: throttled })).toMatch(/n2.* 1\.00 s/);
   const killed = { ...shortage, ...look, isKilled: true };
-  expect(told('memory', { required: ['memory-short'], seen: [killed] })).toBe(
-    'n2 was killed for memory',
-  );
+  expect(told('memory', { required: ['memory-short'], seen: [killed] })).toMatch(/n2.*killed/);
   const unnoticed = [
     { ...killed, isKilled: false },
     { ...killed, moment: 'healed' as const },
   ];
-  expect(told('memory', { required: ['memory-short'], seen: unnoticed })).toBe(
-    'n2 was killed for memory',
-  );
+  expect(told('memory', { required: ['memory-short'], seen: unnoticed })).toMatch(/n2.*killed/);
   const short = { ...shortage, ...look, memoryLeftBytes: 100_000 };
-  expect(told('memory', { required: ['memory-short'], seen: [short] })).toBe(
-    'n2 had 97 KiB of memory left',
-  );
+  expect(told('memory', { required: ['memory-short'], seen: [short] })).toMatch(/n2.*97 KiB/);
   const restart = { type: 'restart', node: look.node, pidBefore: 1, pidAfter: 2 } as const;
   const times = { endedByItself: true, endedNs: SECOND, servesNs: 2 * SECOND };
   const restarted = { required: ['restarted-in-turn'], seen: [{ ...restart, ...times }] };
-  expect(told('rolling', restarted)).toBe('n2 served again after 1.00 s');
+  expect(told('rolling', restarted)).toMatch(/n2.* 1\.00 s/);
 });
 
 test('a disk fault is described by its effect, with nodes of the same effect grouped', () => {
@@ -141,17 +128,15 @@ test('a disk fault is described by its effect, with nodes of the same effect gro
   const full = { ...write, error: 'ENOSPC' };
   expect(
     told({ ...full, node: n1 }, { ...full, node: n2 }, { ...write, node: n1, isHealed: true }),
-  ).toBe('n1, n2 could not write (ENOSPC)');
-  expect(told({ ...write, node: n1 })).toBe('n1 needed 1.00 s for a few small writes');
-  expect(told({ ...lost, node: n1 }, { ...lost, node: n2 })).toBe(
-    'n1, n2 lost what was not synced',
-  );
+  ).toMatch(/^n1, n2 .*\(ENOSPC\)$/);
+  expect(told({ ...write, node: n1 })).toMatch(/n1.* 1\.00 s/);
+  expect(told({ ...lost, node: n1 }, { ...lost, node: n2 })).toMatch(/^n1, n2 .*synced/);
   expect(
     told(
       { ...damage, node: n1, file: 'wal-1.log@70', answer: 'refused' },
       { ...damage, node: n2, file: 'snapshot-5@9', answer: 'served' },
     ),
-  ).toBe('n1 refused a damaged wal-1.log@70, n2 coped with a damaged snapshot-5@9');
+  ).toMatch(/n1 (refused|rejected).*wal-1\.log@70, n2 (?!refused|rejected).*snapshot-5@9/);
 });
 
 test('a partition is described with its injection time if that was recorded', () => {
@@ -166,8 +151,8 @@ test('a partition is described with its injection time if that was recorded', ()
       heldToVictimsBytes: 0,
     },
   };
-  expect(describeFault(fault(cut))).toContain('4 links cut, 0 bytes through');
-  expect(describeFault(fault({ ...cut, injectionNs: 62 * MILLISECOND }))).toContain(
-    '4 links cut within 62.0 ms, 0 bytes through',
+  expect(describeFault(fault(cut))).toMatch(/4 links[^\d]*0 bytes/);
+  expect(describeFault(fault({ ...cut, injectionNs: 62 * MILLISECOND }))).toMatch(
+    /4 links.*62\.0 ms.*0 bytes/,
   );
 });
