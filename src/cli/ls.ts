@@ -6,8 +6,8 @@ import { published } from '../results/nothing-proved.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import { integerFlag } from '../experiments/run/flag-values.ts';
 import { coloured, type OutputStream } from '../report/text/coloured.ts';
+import { formatTable } from '../report/text/table.ts';
 
-/** The options of `gong ls` as the parser gives them. */
 export interface ListFlags {
   readonly resultsDir: string;
   readonly limit: string;
@@ -15,11 +15,7 @@ export interface ListFlags {
   readonly verbose?: boolean;
 }
 
-/**
- * `gong ls`: the runs of a results directory, the newest first.
- *
- * @throws UserError (`usage`)
- */
+/** `gong ls`: lists the runs in a results directory, newest first. */
 export async function listVerb(flags: ListFlags): Promise<ExitCode> {
   const limit = integerFlag('--limit', flags.limit, { min: 1, max: 1_000_000 });
   const list = await listRuns(flags.resultsDir, limit);
@@ -40,7 +36,7 @@ interface Column {
   readonly title: string;
   readonly cell: (run: ListedRun) => string;
   readonly isNumber?: boolean;
-  /** Where the terminal is too narrow, those with the highest go first. */
+  /** A narrow terminal drops the columns with the highest value first, but never 0. */
   readonly dispensable: number;
 }
 
@@ -63,14 +59,14 @@ const COLUMNS: readonly Column[] = [
   { title: 'seed', cell: ({ seed }) => seed ?? '?', isNumber: true, dispensable: 10 },
 ];
 
-/** Beside the verdict that it explains; most lists have no use for it. */
+/** This column is shown only if a listed run has a planted bug. */
 const PLANTED: Column = {
   title: 'planted bug',
   cell: ({ plantedBug }) => plantedBug ?? '',
   dispensable: 0,
 };
 
-/** On a terminal they have a line of their own: few of them would fit beside the others. */
+/** On a terminal, settings get a separate line instead, because they rarely fit in a column. */
 const SET: Column = { title: 'set', cell: ({ set }) => set.join(' '), dispensable: 0 };
 
 function directoryColumn(isTerminal: boolean, resultsDir: string): Column {
@@ -84,8 +80,8 @@ function directoryColumn(isTerminal: boolean, resultsDir: string): Column {
 }
 
 /**
- * A table. On a terminal it keeps to its width: columns that can be spared are left out, lines that are
- * still too long are cut, and directories are named from the results directory on. Elsewhere it is whole.
+ * Formats runs as a table. To fit a terminal, it drops optional columns, truncates long lines and
+ * shows paths relative to the results directory. Other streams get the complete table.
  */
 export function listText(
   runs: readonly ListedRun[],
@@ -100,43 +96,27 @@ export function listText(
     ...(!isTerminal && runs.some(({ set }) => set.length > 0) ? [SET] : []),
     directoryColumn(isTerminal, resultsDir),
   ];
-  const cells = new Map(
-    columns.map((column) => [column, runs.map((run) => oneLine(column.cell(run)))]),
-  );
-  const widthOf = (column: Column): number =>
-    Math.max(column.title.length, ...(cells.get(column) ?? []).map((cell) => cell.length));
   const columnsMax = isTerminal ? (stream.columns ?? 80) : Infinity;
-  let kept = columns;
-  while (tableWidth(kept.map(widthOf)) > columnsMax) {
-    const first = kept.toSorted((a, b) => b.dispensable - a.dispensable)[0];
-    if (first === undefined || first.dispensable === 0) break;
-    kept = kept.filter((column) => column !== first);
-  }
-  const line = (row: readonly string[]): string => {
-    const padded = row.map((cell, i) => {
-      const column = kept[i];
-      if (column === undefined) return cell;
-      const width = widthOf(column);
-      return column.isNumber === true ? cell.padStart(width) : cell.padEnd(width);
-    });
-    return cut(padded.join(GAP).trimEnd(), columnsMax);
-  };
-  const head = line(kept.map(({ title }) => title));
+  const [head = '', ...rows] = fitTable(runs, columns, columnsMax);
   const body = runs.flatMap((run, i) => [
-    looked(line(kept.map((column) => cells.get(column)?.[i] ?? '')), run, stream),
+    looked(rows[i] ?? '', run, stream),
     ...(isTerminal ? settingLines(run, stream).map((text) => cut(text, columnsMax)) : []),
   ]);
   return `${[styleText('dim', head, { stream }), ...body].join('\n')}\n`;
 }
 
-function settingLines({ set }: ListedRun, stream: OutputStream): readonly string[] {
-  return set.length === 0 ? [] : coloured(`  set ${oneLine(set.join(' '))}`, stream).split('\n');
+function fitTable(runs: readonly ListedRun[], columns: readonly Column[], width: number): string[] {
+  const rows = runs.map((run) => columns.map(({ cell }) => oneLine(cell(run))));
+  const alignRight = (i: number): boolean => columns[i]?.isNumber === true;
+  const lines = formatTable([columns.map(({ title }) => title), ...rows], { alignRight });
+  const drop = Math.max(...columns.map(({ dispensable }) => dispensable));
+  const rest = columns.filter(({ dispensable }) => dispensable !== drop);
+  const isTooWide = lines.some((line) => line.length > width);
+  return isTooWide && drop > 0 ? fitTable(runs, rest, width) : lines.map((l) => cut(l, width));
 }
 
-const GAP = '  ';
-
-function tableWidth(widths: readonly number[]): number {
-  return widths.reduce((sum, width) => sum + width, 0) + GAP.length * (widths.length - 1);
+function settingLines({ set }: ListedRun, stream: OutputStream): readonly string[] {
+  return set.length === 0 ? [] : coloured(`  set ${oneLine(set.join(' '))}`, stream).split('\n');
 }
 
 function looked(line: string, run: ListedRun, stream: NodeJS.WritableStream): string {
@@ -145,14 +125,14 @@ function looked(line: string, run: ListedRun, stream: NodeJS.WritableStream): st
   return styleText(isBad ? 'red' : 'yellow', line, { stream });
 }
 
-/** The beginning of a line and its end tell most: the middle goes. */
+/** Truncates a line in the middle, because its start and end are the most informative. */
 function cut(line: string, width: number): string {
   if (line.length <= width) return line;
   const end = Math.floor((width - 1) / 2);
   return `${line.slice(0, width - 1 - end)}…${line.slice(line.length - end)}`;
 }
 
-/** An empty history is linearizable, and proves nothing. */
+/** An empty history is linearizable but proves nothing, so it is not shown as valid. */
 function verdictText({ valid, completed, isolation }: ListedRun): string {
   if (valid === true && completed === 0) return 'nothing';
   if (valid === null) return 'none';
@@ -177,8 +157,8 @@ function duration(ns: number | null): string {
   return ns === null ? '?' : formatDuration(ns);
 }
 
-/** Names come from files that anybody may have written. */
+/** Replaces control characters, because names come from untrusted files. */
 function oneLine(cell: string): string {
-  // oxlint-disable-next-line no-control-regex -- control characters are what it is about
+  // oxlint-disable-next-line no-control-regex -- the pattern must match control characters
   return cell.replaceAll(/[\u0000-\u001F\u007F-\u009F]/g, '?').slice(0, 200);
 }

@@ -1,23 +1,19 @@
-import { existsSync } from 'node:fs';
 import {
   explain,
   meaningOfExit,
   readRunRecord,
   reportJson,
   withAnomalies,
-  writeReports,
 } from '../report/index.ts';
-import { wasHistoryRemoved } from '../report/record.ts';
 import { describeAnomalies } from '../report/text/anomalies.ts';
 import { describePlantedBug } from '../results/planted-bug.ts';
 import { coloured } from '../report/text/coloured.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
-import { writeFailure } from '../report/failure/files.ts';
 import { describeDoubts, describeResult } from '../report/text/result.ts';
 import { usualSettings } from '../experiments/run/recorded-settings.ts';
 import { describeThresholds } from '../experiments/run/threshold-text.ts';
+import { regenerateReports } from '../report/write.ts';
 
-/** The options of `gong report` as the parser gives them. */
 export interface ReportFlags {
   readonly html?: boolean;
   readonly json?: boolean;
@@ -25,32 +21,22 @@ export interface ReportFlags {
 }
 
 /**
- * `gong report`: everything derived from a run directory, made again from what the run recorded.
+ * `gong report`: regenerates the reports of a run directory from its recorded files.
  *
- * @returns 0 when the files were written, whatever the run came to
+ * @returns 0 if the files were written, regardless of the run's outcome
  * @throws UserError (`usage`, GONG-E181; `infrastructure`, GONG-E041)
  */
 export async function reportVerb(directory: string, flags: ReportFlags): Promise<ExitCode> {
   const record = await withAnomalies(await readRunRecord(directory));
-  const { paths, outcome, verdict } = record;
-  // Reports that were made from the history are better than any that can be made without it.
-  const keepsReports = wasHistoryRemoved(paths) && existsSync(paths.summaryMarkdown);
-  const { files, problems } = keepsReports
-    ? { files: [], problems: [] }
-    : await writeReports(record, {
-        opsCsvHistoryBytesMax: Infinity,
-        html: flags.html !== false,
-        usualSettings: await usualSettings(record.manifest),
-      });
-  const written = [...files];
-  let explained = '';
-  if (verdict !== undefined) {
-    explained = explain(verdict) + describeAnomalies(outcome?.anomalies);
-    if (verdict.valid === false && record.historyBytes !== undefined) {
-      await writeFailure(paths, verdict);
-      written.push('failure/');
-    }
-  }
+  const { outcome, verdict } = record;
+  const {
+    files: written,
+    problems,
+    keepsReports,
+  } = await regenerateReports(record, {
+    html: flags.html !== false,
+    usualSettings: await usualSettings(record.manifest),
+  });
   if (flags.json === true) {
     process.stdout.write(`${JSON.stringify(reportJson(record, written))}\n`);
   } else {
@@ -63,7 +49,7 @@ export async function reportVerb(directory: string, flags: ReportFlags): Promise
       plantedBug === undefined ? '' : `${describePlantedBug(plantedBug)}\n`,
       describeResult(record),
       thresholds,
-      explained,
+      verdict === undefined ? '' : explain(verdict) + describeAnomalies(outcome?.anomalies),
       describeDoubts(record),
     ].join('');
     process.stdout.write(coloured(text, process.stdout));
@@ -71,9 +57,9 @@ export async function reportVerb(directory: string, flags: ReportFlags): Promise
   for (const line of [...record.missing, ...problems]) process.stderr.write(`missing  ${line}\n`);
   const exit =
     outcome === undefined
-      ? 'the run did not reach its end'
-      : `the run ended with ${outcome.exit} (${meaningOfExit(outcome.exit)})`;
-  const saved = keepsReports ? 'the reports are unchanged' : `written: ${written.join(', ')}`;
+      ? 'the run did not finish'
+      : `the run exited with ${outcome.exit} (${meaningOfExit(outcome.exit)})`;
+  const saved = keepsReports ? 'the reports are unchanged' : `wrote ${written.join(', ')}`;
   process.stderr.write(`\n${exit}; ${saved} in ${directory}\n`);
   return EXIT.pass;
 }

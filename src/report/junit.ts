@@ -1,9 +1,9 @@
+import { plural } from '../lib/text.ts';
 import { NODE_CRASHED } from '../results/cluster-log.ts';
 
 import { countAnomaly, describeAnomaly } from './text/anomalies.ts';
 import { meaningOfExit } from './text/exit.ts';
 import { crashesOf, describeExit, hasCrashed } from './exit-of-node.ts';
-import { describeFaultsInForce } from './text/faults.ts';
 import { describeApplied, describeExpectation, excuseOf } from './known-failures.ts';
 import {
   type Failed,
@@ -23,12 +23,14 @@ import { optionOf } from './command-line.ts';
 import { thresholdsOf } from './thresholds.ts';
 import { writeXml } from './xml.ts';
 import { type Culprit, type JudgeVerdict, culprits } from '../results/verdict.ts';
-import { isolationCases } from './junit-isolation.ts';
+import { anomalySentence, type RunIsolation } from '../results/run-isolation.ts';
+import { sentencesOf, summaryOf, transactionsOf } from './isolation/wording.ts';
+import { describeViolationSite, keyName } from './text/run-details.ts';
 
-/** Keys that hold are counted together, so many to a test case; more when there are very many. */
+/** Valid keys are grouped into test cases of this size, or larger if there are very many. */
 const KEYS_PER_CASE = 100;
 const KEY_CASES_MAX = 500;
-/** Keys that failed or were not decided and have a test case of their own. */
+/** The maximum number of failed or undecided keys that get their own test case. */
 const OWN_CASES_MAX = 200;
 
 const PASSED: Passed = { type: 'passed' };
@@ -39,9 +41,10 @@ export const junit: ReportFormat = {
 };
 
 /**
- * One suite each for keys, nodes that crashed, gates, thresholds, known failures and the run itself. Element
- * for element what Ant writes, the strictest reader's form, which Jenkins, GitLab and GitHub's actions
- * read as well. The number of test cases is bounded.
+ * Formats a run as JUnit XML, with one suite each for keys, node crashes, sanity checks,
+ * thresholds, known failures and the run itself. It uses Ant's format, which Jenkins, GitLab and
+ * GitHub actions also read. CI systems track suite and test case names over time, so they must not
+ * change.
  */
 export function junitXml(record: RunRecord): string {
   const suites = [
@@ -81,7 +84,7 @@ function keySuite({ verdict, outcome }: RunRecord): Suite {
   const unnamed = verdict.keys.invalid - failed.length;
   if (unnamed > 0) {
     const excused = outcome?.expectations?.excuses === true;
-    const message = `${unnamed} more ${unnamed === 1 ? 'key is' : 'keys are'} not linearizable`;
+    const message = `${plural(unnamed, 'more key is', 'more keys are')} not linearizable`;
     failed.push({
       name: 'more keys that failed',
       result: excused
@@ -93,18 +96,9 @@ function keySuite({ verdict, outcome }: RunRecord): Suite {
   return { name, seconds: verdict.elapsedNs / 1e9, cases };
 }
 
-function violation({ sentence, operation, node, faults }: Culprit): Failed {
-  return {
-    type: 'failure',
-    kind: 'linearizable',
-    message: sentence,
-    details: [
-      sentence,
-      `operation: ${operation.description}, line ${operation.line} of history.jsonl`,
-      `node: ${node ?? 'not known'}`,
-      `fault: ${describeFaultsInForce(faults)}`,
-    ],
-  };
+function violation(culprit: Culprit): Failed {
+  const details = [culprit.sentence, ...describeViolationSite(culprit)];
+  return { type: 'failure', kind: 'linearizable', message: culprit.sentence, details };
 }
 
 function undecided({ unknown, keys }: JudgeVerdict): readonly TestCase[] {
@@ -114,7 +108,7 @@ function undecided({ unknown, keys }: JudgeVerdict): readonly TestCase[] {
   });
   const more = keys.unknown - cases.length;
   if (more > 0) {
-    const message = `${more} more ${more === 1 ? 'key was' : 'keys were'} not decided`;
+    const message = `${plural(more, 'more key was', 'more keys were')} not decided`;
     cases.push({
       name: 'more keys that were not decided',
       result: { type: 'error', kind: 'unknown', message },
@@ -123,7 +117,7 @@ function undecided({ unknown, keys }: JudgeVerdict): readonly TestCase[] {
   return cases;
 }
 
-/** Their names are in the history alone, and mean nothing to CI: they are counted. */
+/** Valid keys are counted rather than named, because the verdict does not list them. */
 function validGroups({ keys, completed, valid }: JudgeVerdict): readonly TestCase[] {
   if (keys.total === 0 || completed === 0) {
     const result: Failed = {
@@ -196,9 +190,9 @@ function expectationSuite({ outcome }: RunRecord): Suite {
   return { name: 'known failures', seconds: 0, cases: [...cases, ...excused] };
 }
 
-/** What went wrong beside the store: CI shows it as an error, worth a retry. */
+/** Reports problems of the run itself as errors, which CI can treat as worth a retry. */
 function runSuite({ outcome, exits, verdict, statistics, missing }: RunRecord): Suite {
-  // What a script of the user's may have done is no error of the run.
+  // An exit that a user's fault script may have caused is not an error.
   const unexplained = exits.filter((exit) => !hasCrashed(exit) && exit.explainedBy === undefined);
   const ended = unexplained.map((exit): Failed => {
     return { type: 'error', kind: 'node', message: describeExit(exit) };
@@ -211,7 +205,7 @@ function runSuite({ outcome, exits, verdict, statistics, missing }: RunRecord): 
   });
   const isInterrupted = outcome?.interrupted === true;
   if (outcome === undefined || isInterrupted || verdict === undefined) {
-    const message = isInterrupted ? 'the run was interrupted' : 'the run is not whole';
+    const message = isInterrupted ? 'the run was interrupted' : 'the run is incomplete';
     const whole: Failed = { type: 'error', kind: 'partial', message, details: missing };
     cases.push({ name: 'the run reached its end', result: whole });
   } else cases.push({ name: 'the run reached its end', result: PASSED });
@@ -240,6 +234,30 @@ function factsOf({ manifest, outcome, verdict }: RunRecord): SuiteFacts {
   return { packageName, startedAt: manifest?.startedAt, properties };
 }
 
-function keyName(key: string | null): string {
-  return key === null ? 'the object' : `key ${key}`;
+/**
+ * Returns one test case per anomaly, which fails if the isolation level forbids it, and one for the
+ * level unless it is violated.
+ *
+ * @param isKnown - true if `--expect` excuses the violation
+ */
+function isolationCases(result: RunIsolation, isKnown: boolean): readonly TestCase[] {
+  const { isolation, anomalies, valid } = result;
+  const found = anomalies.map((anomaly): TestCase => {
+    const { name, isAllowed } = anomaly;
+    const message = anomalySentence(anomaly);
+    if (isAllowed)
+      return { name: `${name}, which ${isolation} allows`, result: { type: 'passed' } };
+    if (isKnown) return { name, result: { type: 'skipped', message: `known; ${message}` } };
+    const details = [...sentencesOf(anomaly), ...transactionsOf(anomaly), ...summaryOf(result)];
+    return { name, result: { type: 'failure', kind: 'isolation', message, details } };
+  });
+  return valid === false ? found : [{ name: isolation, result: levelResult(result) }, ...found];
+}
+
+function levelResult(result: RunIsolation): TestCase['result'] {
+  if (result.valid === 'unknown') {
+    return { type: 'error', kind: 'unknown', message: summaryOf(result).join('; ') };
+  }
+  if (result.completed > 0) return { type: 'passed' };
+  return { type: 'error', kind: 'proved-nothing', message: 'no transaction committed' };
 }

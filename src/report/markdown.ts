@@ -1,22 +1,21 @@
-/** Longest text of the store's or the user's in one place: a key may be megabytes long. */
+import { formatTable } from './text/table.ts';
+
+/** The maximum length of untrusted text in one place. A key can be megabytes long. */
 const TEXT_MAX = 400;
 
-/**
- * Text from a history or a command line inside a paragraph or a table cell: one line, nothing in it is
- * Markdown or HTML, and what a terminal would obey is replaced.
- */
+/** Escapes untrusted text into one line without Markdown, HTML or control characters. */
 export function plain(text: string): string {
   return (
     printable(shortened(text))
       .replaceAll(/[\\`*[\]|~]/g, String.raw`\$&`)
-      // Between letters an underscore means nothing.
+      // An underscore between letters has no meaning in Markdown.
       .replaceAll(/(?<![A-Za-z0-9])_|_(?![A-Za-z0-9])/g, String.raw`\_`)
-      // Before a blank or a digit they begin neither a tag nor a link nor an entity.
+      // Before a space or a digit, these characters cannot start a tag, link or entity.
       .replaceAll(/[<&](?=[A-Za-z#/!?])/g, String.raw`\$&`)
   );
 }
 
-/** Lines as they are, in a fence longer than any inside; bounded by the caller. */
+/** Wraps lines in a code fence that is longer than any backtick run inside them. */
 export function fenced(lines: readonly string[], language: string = 'text'): readonly string[] {
   const safe = lines.map((line) => printable(shortened(line, TEXT_MAX * 5)));
   const longest = Math.max(2, ...safe.flatMap((line) => fencesIn(line)));
@@ -28,32 +27,28 @@ function fencesIn(line: string): readonly number[] {
   return [...line.matchAll(/`+/g)].map(([run]) => run.length);
 }
 
-/** A table that is aligned in a terminal as well. The first column is text, the others are numbers. */
+/** Formats a Markdown table that is also aligned as plain text, with numbers on the right. */
 export function table(
   header: readonly string[],
   rows: readonly (readonly string[])[],
 ): readonly string[] {
   const cells = [header, ...rows].map((row) => row.map(plain));
-  const widths = header.map((_, column) =>
-    Math.max(3, ...cells.map((row) => row[column]?.length ?? 0)),
-  );
-  const line = (row: readonly string[]): string =>
-    `| ${row.map((cell, i) => (i === 0 ? cell.padEnd(widths[i] ?? 0) : cell.padStart(widths[i] ?? 0))).join(' | ')} |`;
-  const [head = [], ...body] = cells;
-  const rule = widths.map((width, i) =>
-    i === 0 ? '-'.repeat(width) : `${'-'.repeat(width - 1)}:`,
-  );
-  return [line(head), line(rule), ...body.map(line)];
+  const rule = header.map((_, column) => {
+    const width = Math.max(3, ...cells.map((row) => row[column]?.length ?? 0));
+    return (column === 0 ? '' : ':').padStart(width, '-');
+  });
+  const options = { alignRight: (column: number) => column > 0, indent: '| ', separator: ' | ' };
+  return formatTable(cells.toSpliced(1, 0, rule), options).map((line) => `${line} |`);
 }
 
-/** The end is cut off, and that is shown. */
+/** Truncates text and notes how many characters were removed. */
 export function shortened(text: string, lengthMax: number = TEXT_MAX): string {
   return text.length <= lengthMax
     ? text
     : `${text.slice(0, lengthMax).toWellFormed()}… (${text.length - lengthMax} more)`;
 }
 
-/** On one line: line breaks become blanks; control and direction characters become U+FFFD. */
+/** Replaces line breaks with spaces, and control and bidirectional characters with U+FFFD. */
 export function printable(text: string): string {
   return (
     text
@@ -61,7 +56,7 @@ export function printable(text: string): string {
       // GitHub's runner obeys `##[command]` anywhere in a line.
       .replaceAll('##[', '## [')
       .replaceAll(/\r\n|[\n\r\u2028\u2029]/g, ' ')
-      // oxlint-disable-next-line no-control-regex -- control characters are what it is about
+      // oxlint-disable-next-line no-control-regex -- the pattern must match control characters
       .replaceAll(/[\u0000-\u001F\u007F-\u009F\u202A-\u202E\u2066-\u2069]/g, '\uFFFD')
   );
 }

@@ -1,21 +1,33 @@
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { withAnomalies } from './anomalies.ts';
 import type { ReportFormat, ReportOptions } from './format.ts';
 import { junit } from './junit.ts';
 import { opsCsv } from './ops-csv.ts';
 import { reportPage } from './html/index.ts';
-import type { RunRecord } from './record.ts';
+import { type RunRecord, wasHistoryRemoved } from './record.ts';
 import { staleCsv } from './stale-csv.ts';
-import { summaryCsv } from './summary-csv.ts';
 import { summary } from './summary.ts';
+import { writeFailure } from './failure/files.ts';
+import { writeSummaryCsv } from '../results/summary.ts';
 
-/** What every run directory gets, in the order of writing. */
+/** Regenerates `summary.csv`, for example for an interrupted or older run. */
+const summaryCsv: ReportFormat = {
+  name: 'summary.csv',
+  isDue: ({ statistics }) => statistics !== undefined,
+  async write(path, { statistics, manifest }) {
+    const rows = [...(statistics?.rows ?? []), ...(statistics?.phases ?? [])];
+    await writeSummaryCsv(path, rows, manifest?.plantedBug);
+  },
+};
+
+/** The report files of a run directory, in the order of writing. */
 const FORMATS: readonly ReportFormat[] = [junit, summary, summaryCsv, staleCsv, opsCsv, reportPage];
 
 export interface WrittenReports {
-  /** By their names in the directory, in the order of writing. */
+  /** The names of the written files, in order. */
   readonly files: readonly string[];
-  /** What could not be told in full, one sentence each. */
+  /** One explanation for each incomplete file. */
   readonly problems: readonly string[];
 }
 
@@ -32,7 +44,22 @@ export async function writeReports(
     const { name } = format;
     const problem = await format.write(join(record.paths.root, name), record, options);
     files.push(name);
-    if (problem !== undefined) problems.push(`${name} ends early: ${problem}`);
+    if (problem !== undefined) problems.push(`${name} is incomplete: ${problem}`);
   }
   return { files, problems };
+}
+
+/** Rewrites all reports of a run, including `failure/`, without a limit on the history size. */
+export async function regenerateReports(
+  record: RunRecord,
+  options: Omit<ReportOptions, 'opsCsvHistoryBytesMax'>,
+): Promise<WrittenReports & { readonly keepsReports: boolean }> {
+  const { paths, verdict, historyBytes } = record;
+  // Reports that were generated from the history are better than any generated without it.
+  const keepsReports = wasHistoryRemoved(paths) && existsSync(paths.summaryMarkdown);
+  if (keepsReports) return { files: [], problems: [], keepsReports };
+  const written = await writeReports(record, { ...options, opsCsvHistoryBytesMax: Infinity });
+  if (verdict?.valid !== false || historyBytes === undefined) return { ...written, keepsReports };
+  await writeFailure(paths, verdict);
+  return { ...written, files: [...written.files, 'failure/'], keepsReports };
 }

@@ -3,11 +3,10 @@ import { CHECK_SCHEMA } from '../../results/check-line.ts';
 import { anomalySentence, forbiddenAnomalies } from '../../results/run-isolation.ts';
 import type { TransactionJson } from '../../results/transaction-line.ts';
 
-/** The line of `--json` for transactions. */
 export function isolationJson(
   file: string,
   analysis: IsolationAnalysis,
-  remarks: readonly string[],
+  notes: readonly string[],
 ): TransactionJson {
   const { result, interpretation, undecided, torn, readNs, elapsedNs, verifyNs } = analysis;
   const { valid, completed, crashed } = result;
@@ -15,7 +14,7 @@ export function isolationJson(
     schema: CHECK_SCHEMA,
     file,
     torn,
-    remarks,
+    remarks: notes,
     readNs,
     elapsedNs,
     verifyNs,

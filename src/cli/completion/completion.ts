@@ -13,7 +13,6 @@ const SCRIPTS: Readonly<Record<Shell, (commands: readonly KnownCommand[]) => str
   fish: fishScript,
 };
 
-/** `gong completion`: a script by which a shell completes the command lines of this program. */
 export function completionVerb(shell: Shell, program: Command): ExitCode {
   process.stdout.write(SCRIPTS[shell](commandsOf(program, knownWords())));
   return EXIT.pass;

@@ -1,17 +1,13 @@
-/** What the first suite of a repository tests. */
 export interface FirstSuite {
-  /** As `--target` takes it. */
   readonly target: string;
   readonly name: string;
-  /** The first of them suits every such store. */
+  /** The first workload must suit every store of this kind, because the first run uses it. */
   readonly workloads: readonly [string, ...string[]];
-  /** Of `gong run` for this store. */
   readonly options: Readonly<Record<string, string | number>>;
-  /** Which faults to add, and when. */
+  /** A comment for the generated file that suggests more faults. */
   readonly hint: string;
 }
 
-/** The text of `gong.config.ts`. */
 export function configFile({ target, name, workloads, options, hint }: FirstSuite): string {
   const written = Object.entries(options)
     .map(([option, value]) => `${option}: ${typeof value === 'number' ? value : quoted(value)}`)

@@ -11,12 +11,10 @@ import { EXIT, type ExitCode, exitOfProcess } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { oneOf } from '../../experiments/run/flag-values.ts';
 import { configFile, type FirstSuite } from './config-file.ts';
-import { isEtcd } from './find-etcd.ts';
 import { requestForm } from './request-form.ts';
 import { targetFile } from './target-file.ts';
 import { type CiService, WORKFLOWS } from './workflow.ts';
 
-/** The options of `gong init` as the parser gives them. */
 export interface InitFlags {
   readonly address?: string;
   readonly read?: string;
@@ -27,7 +25,7 @@ export interface InitFlags {
   readonly check: boolean;
 }
 
-/** Of `--base-port`. */
+/** The range of `--base-port`. */
 const PORTS = { min: 1024, max: 32_767 };
 
 const TARGET_FILE = 'gong-target.ts';
@@ -37,14 +35,14 @@ const OWN_STORE = {
   target: `./${TARGET_FILE}`,
   name: 'store',
   workloads: ['rw-register'],
-  hint: "Add 'kill' if the store is to keep its data when it crashes, and 'partition' if it has several nodes.",
+  hint: "Add 'kill' if the store must survive crashes, and 'partition' if it has several nodes.",
 } as const;
 
 const ETCD = {
   target: 'etcd',
   name: 'etcd',
   workloads: ['register', 'append', 'lock'],
-  hint: "Without endpoints Gong starts nodes of its own. Those bear 'kill' and 'partition', too.",
+  hint: "Without endpoints, Gong starts its own nodes, which also support 'kill' and 'partition'.",
 } as const;
 
 const USUAL = {
@@ -54,21 +52,16 @@ const USUAL = {
 } as const;
 
 const QUESTIONS = {
-  address: 'Where does the store answer?',
-  read: 'How is a key read?',
-  write: 'How is it written?',
+  address: 'URL of the store?',
+  read: 'Request that reads a key?',
+  write: 'Request that writes a key?',
 } as const;
 
-/**
- * `gong init`: writes what a repository needs for its nights, and does a first run.
- *
- * @returns how the first run ended
- * @throws UserError (`usage`)
- */
+/** `gong init`: writes the files for nightly tests and returns the exit code of a first run. */
 export async function initVerb(flags: InitFlags): Promise<ExitCode> {
   if (flags.ci !== 'none') oneOf('--ci', flags.ci, Object.keys(WORKFLOWS));
   const answered = await answers(flags).catch((error: unknown) => {
-    // Ctrl-C, or the end of what is typed.
+    // The user pressed Ctrl-C, or the input ended.
     if (error instanceof Error && error.name === 'AbortError') return undefined;
     throw error;
   });
@@ -97,20 +90,23 @@ export async function initVerb(flags: InitFlags): Promise<ExitCode> {
   if (existing !== undefined) process.stdout.write(formatKeptConfig(existing, suite));
   if (workflow !== undefined && 'note' in workflow) process.stdout.write(`${workflow.note}\n`);
   if (!flags.check) return EXIT.pass;
-  process.stdout.write('\na first run of 10 s:\n');
+  process.stdout.write('\nstarting a first run of 10 s:\n');
   return firstRun(suite);
 }
 
 function formatKeptConfig(file: string, { target, name, options, workloads }: FirstSuite): string {
   const suite = JSON.stringify({ targets: [{ target, name, options }], workloads });
-  return `kept ${file}, which was there\nwarning: no suite was added. To test this store, ${file} needs one like this:\n  ${suite}\n`;
+  return (
+    `kept ${file} (already exists)\nwarning: no suite was added. To test this store, add a ` +
+    `suite like this to ${file}:\n  ${suite}\n`
+  );
 }
 
 interface Answers extends Record<keyof typeof USUAL, string> {
   readonly isOfEtcd: boolean;
 }
 
-/** Flags first, then what people say, then what is usual. */
+/** Takes each setting from its flag, otherwise from a prompt, otherwise from the default. */
 async function answers(flags: InitFlags): Promise<Answers> {
   const isAsked = flags.yes !== true && process.stdin.isTTY;
   using terminal = isAsked
@@ -122,9 +118,9 @@ async function answers(flags: InitFlags): Promise<Answers> {
     return answer.trim() === '' ? undefined : answer.trim();
   };
   const address = await ask('address');
-  // Whoever says how a store is started or spoken to knows what it is.
+  // A user who passes these flags has a custom store, so etcd detection is skipped.
   const isKnown = [flags.start, flags.read, flags.write].some((flag) => flag !== undefined);
-  // Only an address that somebody gave is asked.
+  // Only an address that the user gave is probed, never the default.
   if (address !== undefined && !isKnown && (await isEtcd(address))) {
     return { ...USUAL, address, isOfEtcd: true };
   }
@@ -136,13 +132,13 @@ async function answers(flags: InitFlags): Promise<Answers> {
   };
 }
 
-/** A store that Gong starts has one node, at its own port or where its command says. */
+/** Returns the run options. A store that Gong starts itself has a single node. */
 function optionsFor(address: string, start: string | undefined): Record<string, string | number> {
   if (!/^https?:\/\//.test(address) || !URL.canParse(address)) {
     throw usageError({
       code: 'GONG-E387',
-      what: `--address ${address} is no address of a store`,
-      why: 'gong init writes a target for stores that speak HTTP',
+      what: `--address ${address} is not an HTTP URL`,
+      why: 'gong init generates targets only for HTTP stores',
       fix: `for example --address ${USUAL.address}; for other protocols see docs/own-store.md`,
     });
   }
@@ -152,16 +148,15 @@ function optionsFor(address: string, start: string | undefined): Record<string, 
   if (port <= PORTS.min || port > PORTS.max) {
     throw usageError({
       code: 'GONG-E387',
-      what: `Gong cannot start a store at port ${port}`,
-      why: `it takes ports above ${PORTS.min}, up to ${PORTS.max}`,
-      fix: "let it choose one: --start './my-store --port {port}'",
+      what: `Gong cannot start a store on port ${port}`,
+      why: `the port must be between ${PORTS.min + 1} and ${PORTS.max}`,
+      fix: "let Gong choose the port: --start './my-store --port {port}'",
     });
   }
-  // The first node of a run is reached one above its base port.
+  // The client port of the first node is the base port plus one.
   return { nodes: 1, basePort: port - 1 };
 }
 
-/** @returns what became of it, for people. Nothing is overwritten */
 function writeNew({ path: file, text }: { readonly path: string; readonly text: string }): string {
   try {
     mkdirSync(path.dirname(file), { recursive: true });
@@ -169,7 +164,7 @@ function writeNew({ path: file, text }: { readonly path: string; readonly text: 
     return `wrote ${file}`;
   } catch (cause) {
     const isThere = cause instanceof Error && 'code' in cause && cause.code === 'EEXIST';
-    if (isThere) return `kept ${file}, which was there`;
+    if (isThere) return `kept ${file} (already exists)`;
     throw cause instanceof UserError ? cause : cannotWrite(file, cause);
   }
 }
@@ -182,10 +177,25 @@ async function firstRun({ target, workloads, options }: FirstSuite): Promise<Exi
   const child = spawn(process.execPath, [door, 'run', ...what, ...words, '--duration', '10s'], {
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
   });
-  // A terminal's Ctrl-C reaches the run itself, which ends in good order.
+  // Ctrl-C in a terminal also reaches the child, which shuts down cleanly.
   const wait = (): void => {};
   process.on('SIGINT', wait);
   const [code] = (await once(child, 'exit')) as [number | null];
   process.off('SIGINT', wait);
   return exitOfProcess(code);
+}
+
+const TIMEOUT_MS = 2000;
+
+/** Returns true if etcd responds at the address. etcd serves `/version` without authentication. */
+async function isEtcd(address: string): Promise<boolean> {
+  try {
+    const signal = AbortSignal.timeout(TIMEOUT_MS);
+    // Redirects are not followed, so that only the given server is contacted.
+    const response = await fetch(new URL('/version', address), { signal, redirect: 'manual' });
+    const answer: unknown = await response.json();
+    return typeof answer === 'object' && answer !== null && 'etcdserver' in answer;
+  } catch {
+    return false;
+  }
 }

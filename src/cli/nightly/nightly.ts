@@ -1,18 +1,11 @@
 import { ofShard } from '../../experiments/nightly/cells.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { gongRevision } from '../../experiments/run/revision.ts';
-import { ARGV_FROM } from '../../experiments/run/manifest.ts';
-import { onSignals } from '../../lib/processes/signals.ts';
-import { conductNight } from '../../experiments/nightly/conduct-night.ts';
-import { takeWebhook } from '../../experiments/nightly/digest.ts';
 import { keepFlag } from '../../experiments/nightly/remove-old.ts';
-import { childRunner } from '../../experiments/nightly/run-job.ts';
-import { printProgress, tellNight } from '../../experiments/nightly/save.ts';
+import { tellNight } from '../../experiments/nightly/save.ts';
 import { readSuite } from '../../experiments/nightly/suite.ts';
-import { readVersions } from '../../experiments/nightly/versions.ts';
+import { runNightlySuite } from '../../experiments/nightly/conduct-night.ts';
 
-/** The options of `gong nightly` as the parser gives them. */
 export interface NightlyFlags {
   readonly config?: string;
   readonly budget?: string;
@@ -27,9 +20,9 @@ export interface NightlyFlags {
 }
 
 /**
- * `gong nightly`: runs of a suite until the time is up, where doubt is greatest.
+ * `gong nightly`: runs a suite until its time budget is spent. Seeds that failed before run first.
  *
- * @returns the exit code of its worst run; 5 when the night could not have seen anything
+ * @returns the most severe exit code of its runs, or 5 if the runs could not have detected a bug
  * @throws UserError (`usage`, `infrastructure`)
  */
 export async function nightlyVerb(
@@ -38,31 +31,15 @@ export async function nightlyVerb(
 ): Promise<ExitCode> {
   const shard = shardFlag(flags.shard);
   const keptMs = flags.keep === undefined ? Infinity : keepFlag(flags.keep);
-  const read = await readSuite(named, flags);
-  const cells = ofShard(read.cells, shard);
+  const suite = await readSuite(named, flags);
+  const cells = ofShard(suite.cells, shard);
   if (flags.dryRun === true) {
     process.stdout.write(cells.map(({ id }) => `${id}\n`).join(''));
-    for (const problem of read.leftOut) process.stderr.write(`left out: ${problem}\n`);
+    for (const problem of suite.leftOut) process.stderr.write(`skipped: ${problem}\n`);
     return EXIT.pass;
   }
   const { resultsDir, seed } = flags;
-  const revision = (await gongRevision()) ?? 'unknown';
-  process.env[ARGV_FROM] = `${read.file ?? 'gong nightly'}, suite ${read.name}`;
-  const versions = await readVersions(read.cells, revision);
-  using signals = onSignals('the run under way heals, stops and saves; then the night ends');
-  const sendDigest = takeWebhook(printProgress);
-  const { folder, result } = await conductNight({
-    suite: read,
-    shard,
-    resultsDir,
-    seed,
-    keptMs,
-    ...versions,
-    runJob: childRunner({ resultsDir, suite: read.name }),
-    signals,
-    say: printProgress,
-  });
-  if (signals.exit === undefined) await sendDigest(result);
+  const { folder, result } = await runNightlySuite({ suite, shard, resultsDir, seed, keptMs });
   return tellNight(folder, result, flags.json === true);
 }
 
@@ -72,8 +49,8 @@ function shardFlag(text = '1/1'): { readonly index: number; readonly count: numb
   if (index >= 1 && index <= count && count <= 1000) return { index, count };
   throw usageError({
     code: 'GONG-E062',
-    what: `--shard ${text} is no part of a whole`,
-    why: '--shard takes which part this is, from 1, and how many there are',
+    what: `invalid --shard ${text}`,
+    why: '--shard expects i/n, where i is between 1 and the number of shards n',
     fix: 'for example --shard 2/4',
   });
 }

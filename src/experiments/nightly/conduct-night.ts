@@ -1,31 +1,39 @@
 import path from 'node:path';
+import { errorMessage, plural } from '../../lib/text.ts';
 import { type Cell, ofShard } from './cells.ts';
 import { NightLog, type NightMark } from './night-log.ts';
 import { exitCodeOf, failureMessage } from '../../lib/failure-message.ts';
 import { lockFolder } from '../run/lock.ts';
 import { interruption, type Reason } from '../outcome/outcome.ts';
 import { appendToJobSummary } from '../run/save.ts';
-import type { Signals } from '../../lib/processes/signals.ts';
+import { onSignals, type Signals } from '../../lib/processes/signals.ts';
 import { Night, type NightParts } from './night.ts';
 import { infrastructureReason, withReasons } from './night-outcome.ts';
 import { type NightResult, type Shard, summarizeNight } from './result.ts';
 import { removeOld } from './remove-old.ts';
-import type { RunJob } from './run-job.ts';
-import { makeNightDirectory, type SavedNight, saveNight } from './save.ts';
+import { childRunner, type RunJob } from './run-job.ts';
+import { printProgress, type SavedNight, saveNight } from './save.ts';
 import type { ReadSuite } from './suite.ts';
+import { ARGV_FROM } from '../run/manifest.ts';
+import { gongRevision } from '../run/revision.ts';
+import { takeWebhook } from './digest.ts';
+import { readVersions } from './versions.ts';
+import { makeDirectory } from '../../report/failure/files.ts';
 
-/** The same command resumes an unfinished night within this time. */
+/** The same command resumes an unfinished nightly run within this time. */
 const RESUMED_MS = 24 * 3600 * 1000;
 
-export interface NightOptions {
-  /** With the combinations of all shards. */
+export interface SuiteRunOptions {
+  /** The suite, with the combinations of all shards. */
   readonly suite: ReadSuite;
   readonly shard: Shard;
   readonly resultsDir: string;
-  /** Of `--seed`. */
   readonly seed: string | undefined;
-  /** Of `--keep`; Infinity removes nothing. */
+  /** The retention time from `--keep`; Infinity deletes nothing. */
   readonly keptMs: number;
+}
+
+export interface NightOptions extends SuiteRunOptions {
   readonly versionOf: (cell: Cell) => string;
   readonly buildOf?: NightParts['buildOf'];
   readonly runJob: RunJob;
@@ -33,8 +41,28 @@ export interface NightOptions {
   readonly say: (text: string) => void;
 }
 
+/** Runs a suite in child processes, and posts its digest unless a signal interrupts it. */
+export async function runNightlySuite(options: SuiteRunOptions): Promise<SavedNight> {
+  const { suite, resultsDir } = options;
+  const revision = (await gongRevision()) ?? 'unknown';
+  process.env[ARGV_FROM] = `${suite.file ?? 'gong nightly'}, suite ${suite.name}`;
+  const versions = await readVersions(suite.cells, revision);
+  using signals = onSignals('healing faults and saving the current run, then stopping the suite');
+  const sendDigest = takeWebhook(printProgress);
+  const runJob = childRunner({ resultsDir, suite: suite.name });
+  const saved = await conductNight({
+    ...options,
+    ...versions,
+    runJob,
+    signals,
+    say: printProgress,
+  });
+  if (signals.exit === undefined) await sendDigest(saved.result);
+  return saved;
+}
+
 /**
- * Starts or resumes a night, runs it until its budget is spent, and saves its reports.
+ * Starts or resumes a nightly run, continues until its budget is spent, and saves its reports.
  *
  * @throws UserError (`usage`, GONG-E364; `infrastructure`, GONG-E041) before the first run
  */
@@ -42,14 +70,14 @@ export async function conductNight(options: NightOptions): Promise<SavedNight> {
   const { suite, shard, resultsDir, versionOf, buildOf, runJob, signals, say } = options;
   const nights = path.join(resultsDir, 'nights');
   const lock = path.join(nights, `.${suite.name}-${shard.index}-of-${shard.count}`);
-  await makeNightDirectory(lock);
+  await makeDirectory(lock);
   await using _lock = await lockFolder(lock, `the suite ${suite.name}`);
   const log = new NightLog(path.join(nights, 'log.jsonl'));
   const which = { suite: suite.name, shard: `${shard.index}/${shard.count}` };
   const resumed = findUnfinished(log, which);
   const mark = resumed ?? begin(log, which);
   const folder = path.join(nights, mark.night);
-  await makeNightDirectory(folder);
+  await makeDirectory(folder);
   const cells = ofShard(suite.cells, shard);
   const date = mark.at.slice(0, 10).replaceAll('-', '');
   const night = new Night({
@@ -66,9 +94,10 @@ export async function conductNight(options: NightOptions): Promise<SavedNight> {
     signal: signals.signal,
     say,
   });
-  if (resumed !== undefined) say(`resuming ${mark.night}: ${night.runs.length} runs are done\n`);
+  if (resumed !== undefined)
+    say(`resuming ${mark.night} after ${plural(night.runs.length, 'run')}\n`);
   if (night.superseded.size > 0) {
-    say(`a target or its settings have changed: its earlier passes do not count\n`);
+    say('a target or its settings changed, so its earlier passed runs no longer count\n');
   }
   await night.run();
   const repeats = await night.listRepeats();
@@ -81,18 +110,20 @@ export async function conductNight(options: NightOptions): Promise<SavedNight> {
     combinations: suite.cells.map(({ id }) => id),
     leftOut: suite.leftOut,
     problems: [
-      ...(ended === undefined ? [] : [infrastructureReason(`the night ended early: ${ended}`)]),
+      ...(ended === undefined
+        ? []
+        : [infrastructureReason(`the nightly run stopped early: ${ended}`)]),
       ...interruption(signalExit),
     ],
     repeats,
     superseded: night.superseded,
   });
-  // Without its end mark, an interrupted night can be resumed.
+  // An interrupted nightly run gets no end mark, so that it can be resumed.
   const end = signalExit === undefined ? mark : undefined;
   return { folder, result: await finish(result, { ...options, folder, log, end }) };
 }
 
-/** @returns the result, with one more reason if a step fails */
+/** Deletes old results and saves the reports. An error becomes a reason in the result. */
 async function finish(
   result: NightResult,
   options: NightOptions & {
@@ -113,7 +144,7 @@ async function finish(
     return result;
   } catch (error) {
     say(failureMessage(error));
-    const cause = error instanceof Error ? error.message : String(error);
+    const cause = errorMessage(error);
     const text = `the results could not be saved: ${cause}`;
     const reason: Reason = { exit: exitCodeOf(error), subject: null, text };
     const failed = withReasons(result, [reason]);
@@ -131,7 +162,7 @@ function begin(log: NightLog, { suite, shard }: NightKey): NightMark {
     `${new Date(ms).toISOString().replaceAll(/[-:]|\.\d+/g, '')}-${suffix}`;
   const taken = new Set(log.marks.map(({ night, shardNight }) => shardNight ?? night));
   const now = new Date();
-  // Two nights that start within one second must not share a directory.
+  // Two nightly runs that start within one second must not share a directory.
   let ms = now.getTime();
   while (taken.has(nameAt(ms))) ms += 1000;
   const mark: NightMark = { type: 'begin', night: nameAt(ms), suite, shard, at: now.toISOString() };
@@ -139,7 +170,7 @@ function begin(log: NightLog, { suite, shard }: NightKey): NightMark {
   return mark;
 }
 
-/** The night that was killed or interrupted, if it began recently. */
+/** Returns the begin mark of a recent nightly run that was killed or interrupted. */
 function findUnfinished({ marks }: NightLog, which: NightKey): NightMark | undefined {
   const last = marks.findLast(({ suite, shard }) => suite === which.suite && shard === which.shard);
   const isRecent = Date.now() - Date.parse(last?.at ?? '') < RESUMED_MS;

@@ -5,33 +5,32 @@ import { isDeepStrictEqual } from 'node:util';
 import { type MergeMark, NightLog, readLogLines } from './night-log.ts';
 import { quoted } from '../../report/index.ts';
 import { cannotWrite } from '../../results/write-error.ts';
-import type { ExitCode } from '../../lib/exit-codes.ts';
+import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { appendToJobSummary } from '../run/save.ts';
-import { findNights, LOG, NIGHTS, type NightSource, RESULT, suiteOfNight } from './find-nights.ts';
+import { findNights, LOG, NIGHTS, RESULT, type NightSource, suiteOfNight } from './find-nights.ts';
 import { joinNights, nameOf } from './join-nights.ts';
 import { infrastructureReason, withReasons } from './night-outcome.ts';
 import type { NightFinding, ShardResult } from './result.ts';
-import { refuseFailedSuites } from './other-suites.ts';
 import { explainOutdated } from './outdated-shards.ts';
 import { noNight, readShard, type ShardNight } from './read-shard.ts';
-import { makeNightDirectory, type SavedNight, saveNight, tellNight } from './save.ts';
+import { type SavedNight, saveNight, tellNight } from './save.ts';
+import { makeDirectory } from '../../report/failure/files.ts';
 
 interface MergeOptions {
   readonly resultsDir: string;
-  /** Accepts shards that look outdated. */
   readonly force?: boolean;
-  /** Absent: the suite that ran last. */
+  /** The suite to merge; defaults to the suite that ran last. */
   readonly suite?: string;
 }
 
-/** @returns the directory of the first night in or below a directory; undefined if there is none */
+/** Returns the directory of the first nightly run in or below a directory, if any. */
 export function findNight(directory: string): string | undefined {
   const [source] = findNights(directory);
   return source && path.join(source.nights, source.night ?? '');
 }
 
-/** `gong merge` for nights. @throws as `mergeShards` */
+/** `gong merge` for nightly runs. @throws the errors of `mergeShards` */
 export async function mergeNights(
   directories: readonly string[],
   flags: MergeOptions & { readonly json?: boolean },
@@ -41,10 +40,12 @@ export async function mergeNights(
 }
 
 /**
- * Makes one night of the results that `gong nightly --shard` left on several machines, and saves it.
+ * Merges the results of `gong nightly --shard` from several machines and saves them as one nightly
+ * run.
  *
- * @throws UserError (`usage`): GONG-E411 a directory without a night, GONG-E412 shards of different suites, GONG-E413 one
- *   that is there twice, GONG-E561 another suite failed; (`infrastructure`, GONG-E041)
+ * @throws UserError (`usage`) GONG-E411 if a directory has no nightly run, GONG-E412 for shards of
+ *   different suites, GONG-E413 for a duplicate shard, GONG-E561 if another suite failed;
+ *   (`infrastructure`) GONG-E041
  */
 export async function mergeShards(
   directories: readonly string[],
@@ -66,7 +67,7 @@ export async function mergeShards(
   const night = (names.toSorted()[0] ?? '').replace(/-\d+-of-\d+$/, '');
   const startedAt = current.map((result) => result.startedAt).toSorted()[0] ?? '';
   const folder = path.join(nights, night);
-  await makeNightDirectory(folder);
+  await makeDirectory(folder);
   const moved = [];
   for (const shard of shards) {
     const result = await movedTo(folder, shard);
@@ -91,7 +92,7 @@ function findSources(directories: readonly string[]): readonly NightSource[] {
     (each) => each.sources.length === 0 && !roots.has(path.resolve(each.directory, '..')),
   );
   if (empty !== undefined) {
-    throw noNight(empty.directory, `neither ${RESULT} nor ${NIGHTS}/${LOG} is in or below it`);
+    throw noNight(empty.directory, `it contains neither ${RESULT} nor ${NIGHTS}/${LOG}`);
   }
   return sources;
 }
@@ -102,7 +103,7 @@ function readMerges(folders: readonly string[]): readonly MergeMark[] {
     .filter((line) => line.type === 'merged');
 }
 
-/** A machine that has a log and began no night yields no shard, which is then reported as missing. */
+/** A machine that started no nightly run yields no shard, which then counts as missing. */
 function readShards(
   directories: readonly string[],
   sources: readonly NightSource[],
@@ -117,15 +118,15 @@ function readShards(
   if (shards.length > 0) return shards;
   const why =
     suite === undefined
-      ? 'the log lists only nights that were merged before'
-      : `no machine has a night of the suite ${suite}`;
+      ? 'the log lists only nightly runs that were already merged'
+      : `no machine has a nightly run of the suite ${suite}`;
   throw noNight(directories.join(', '), why);
 }
 
 /** The failures of an outdated shard still count. Its passes do not. */
 function asOutdated(result: ShardResult, why: string): ShardResult {
   const { night, problems, cells, reasons } = result;
-  const text = `the shard is outdated: its latest night is ${night}, and ${why}; --force accepts it`;
+  const text = `the shard is outdated: its latest nightly run is ${night}, and ${why}; pass --force to accept it`;
   const none = { planted: 0, found: 0 };
   return {
     ...withReasons(result, [infrastructureReason(text)]),
@@ -144,7 +145,7 @@ function bySharedOrder(a: ShardNight, b: ShardNight): number {
 
 function refuseOthers(shards: readonly ShardNight[]): void {
   const first = shards.find(({ result }) => result.combinations.length > 0) ?? shards[0];
-  if (first === undefined) throw new Error('there is one shard at least');
+  if (first === undefined) throw new Error('expected at least one shard');
   const { suite, shard: part, combinations } = first.result;
   const other = shards.find(
     ({ result }) =>
@@ -155,9 +156,9 @@ function refuseOthers(shards: readonly ShardNight[]): void {
   if (other !== undefined) {
     throw usageError({
       code: 'GONG-E412',
-      what: `${first.folder} and ${other.folder} are not parts of one night`,
-      why: 'their suites, or the numbers of their shards, differ',
-      fix: 'merge what one command line left, which differed in --shard alone',
+      what: `${first.folder} and ${other.folder} are not shards of the same nightly run`,
+      why: 'their suites or shard counts differ',
+      fix: 'merge only results of commands that differ in nothing but the index in --shard',
     });
   }
   for (const [i, { folder, result }] of shards.entries()) {
@@ -165,14 +166,14 @@ function refuseOthers(shards: readonly ShardNight[]): void {
     if (before?.result.shard.index !== result.shard.index) continue;
     throw usageError({
       code: 'GONG-E413',
-      what: `shard ${nameOf(result.shard)} is there twice`,
+      what: `shard ${nameOf(result.shard)} appears twice`,
       why: `it is in ${before.folder} and in ${folder}`,
-      fix: 'leave one of them out',
+      fix: 'remove one of them from the input',
     });
   }
 }
 
-/** With paths that lead to the same files from here: other machines had theirs elsewhere. */
+/** Rewrites a shard's paths, which refer to another machine, and copies its schedule files. */
 async function movedTo(folder: string, { folder: from, result }: ShardNight): Promise<ShardResult> {
   const relocate = <Located extends { readonly directory?: string }>(located: Located): Located => {
     const { directory = '', ...rest } = located;
@@ -222,5 +223,30 @@ async function copied(from: string, to: string): Promise<void> {
     await copyFile(from, to);
   } catch (cause) {
     throw cannotWrite(to, cause);
+  }
+}
+
+/** Rejects a merge that would hide another suite's failure. @throws UserError GONG-E561 */
+function refuseFailedSuites(sources: readonly NightSource[], merges: readonly MergeMark[]): void {
+  const merged = new Set(merges.flatMap(({ night, shards }) => [night, ...shards]));
+  const chosen = new Set(
+    sources.flatMap(({ night }) => (night === undefined ? [] : [suiteOfNight(night)])),
+  );
+  const others = sources.flatMap((source) =>
+    source.otherNights.map((night) => ({ ...source, night })),
+  );
+  for (const [suite, own] of Map.groupBy(others, ({ night }) => suiteOfNight(night))) {
+    if (chosen.has(suite) || own.every(({ night }) => merged.has(night))) continue;
+    const { exit } = joinNights(
+      own.map((source) => readShard(source).result),
+      suite,
+    );
+    if (exit === EXIT.pass) continue;
+    throw usageError({
+      code: 'GONG-E561',
+      what: `the directories also contain the suite ${suite}, which has exit code ${exit} and was not merged`,
+      why: `a merge covers one suite, and the result of ${[...chosen].join(', ')} would hide that failure`,
+      fix: `merge each suite separately, with ${[suite, ...chosen].map((name) => `--suite ${quoted(name)}`).join(' and then ')}`,
+    });
   }
 }

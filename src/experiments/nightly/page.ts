@@ -1,66 +1,52 @@
-import { createHash } from 'node:crypto';
 import path from 'node:path';
+import { plural } from '../../lib/text.ts';
 import type { NightLog, PastRun } from './night-log.ts';
 import { meaningOfExit } from '../../report/index.ts';
-import { html, Html } from '../../report/html/html.ts';
+import { html, type Html } from '../../report/html/html.ts';
+import { renderHtmlPage } from '../../report/html/shell.ts';
 import { STYLE } from '../../report/html/style.ts';
 import { outcomeHtml } from '../outcome/render.ts';
 import { measurePower } from './night-power.ts';
 import type { NightFinding, NightResult } from './result.ts';
 import { describeCrashes, describePower, describePrograms } from './text.ts';
 
-/** Earlier nights in the trend. */
 const NIGHTS_SHOWN = 60;
 const RUNS_SHOWN = 20;
 
-/**
- * The night as a page: what it found, with links to the reports of its runs, and how nights went before.
- *
- * @param folder - where the page will be
- */
+/** Renders the findings and the trend of a nightly run. Links are relative to `folder`. */
 export function nightPage(result: NightResult, log: NightLog, folder: string): string {
   const { suite, startedAt, exit, findings, cells, problems } = result;
   const title = `${suite}, ${startedAt.slice(0, 10)}`;
-  // As it is: `gong serve` reads it, and sends it as a header.
-  const policy = new Html(`default-src 'none'; style-src 'sha256-${hashOf(STYLE)}'`);
-  const { text } = html`<!doctype html>
-    <html lang="en">
-      <head>
-        <meta charset="utf-8" />
-        <meta http-equiv="Content-Security-Policy" content="${policy}" />
-        <meta name="viewport" content="width=device-width, initial-scale=1" />
-        <title>${title}: ${meaningOfExit(exit)}</title>
-        ${styleElement()}
-      </head>
-      <body>
-        <h1>${title}: ${findings.length === 0 ? 'nothing found' : `${findings.length} found`}</h1>
-        <p>Exit ${exit}, ${meaningOfExit(exit)}. ${describePower(result)}</p>
-        ${outcomeHtml(result)} ${findings.map((finding) => findingPart(finding, folder))}
-        ${list('Crashes in self-test runs', describeCrashes(result))} ${list('Not run', problems)}
-        ${list('Systems tested', describePrograms(result))}
-        <h2>Earlier nights</h2>
-        ${trend(log, result)}
-        <h2>Combinations</h2>
-        <table>
-          <tr>
-            <th>combination</th>
-            <th class="number">runs</th>
-            <th>worst exit</th>
-            <th>last run</th>
-          </tr>
-          ${cells.map(
-            ({ cell, runs, exit: last, why, lastAt }) =>
-              html`<tr>
-                <td>${cell}</td>
-                <td class="number">${runs}</td>
-                <td>${last === null ? '' : `${last} ${meaningOfExit(last)}`} ${why}</td>
-                <td>${lastAt?.slice(0, 16) ?? 'never'}</td>
-              </tr>`,
-          )}
-        </table>
-      </body>
-    </html>`;
-  return text;
+  const body = html`
+    <h1>
+      ${title}: ${findings.length === 0 ? 'nothing found' : `${plural(findings.length, 'finding')}`}
+    </h1>
+    <p>Exit ${exit}, ${meaningOfExit(exit)}. ${describePower(result)}</p>
+    ${outcomeHtml(result)} ${findings.map((finding) => findingPart(finding, folder))}
+    ${list('Crashes in self-test runs', describeCrashes(result))} ${list('Not run', problems)}
+    ${list('Systems tested', describePrograms(result))}
+    <h2>Earlier nightly runs</h2>
+    ${trend(log, result)}
+    <h2>Combinations</h2>
+    <table>
+      <tr>
+        <th>combination</th>
+        <th class="number">runs</th>
+        <th>worst exit</th>
+        <th>last run</th>
+      </tr>
+      ${cells.map(
+        ({ cell, runs, exit: last, why, lastAt }) =>
+          html`<tr>
+            <td>${cell}</td>
+            <td class="number">${runs}</td>
+            <td>${last === null ? '' : `${last} ${meaningOfExit(last)}`} ${why}</td>
+            <td>${lastAt?.slice(0, 16) ?? 'never'}</td>
+          </tr>`,
+      )}
+    </table>
+  `;
+  return renderHtmlPage({ title: `${title}: ${meaningOfExit(exit)}`, style: STYLE, body });
 }
 
 function findingPart({ name, sentence, again, runs }: NightFinding, folder: string): Html {
@@ -70,7 +56,7 @@ function findingPart({ name, sentence, again, runs }: NightFinding, folder: stri
       again === null
         ? ''
         : html`<p>
-            Run again ${again.how}, it failed in ${again.failed} of ${again.runs} runs:
+            Reproduced in ${again.failed} of ${again.runs} runs ${again.how}:
             <code>${again.command}</code>
           </p>`
     }
@@ -98,7 +84,6 @@ function list(title: string, lines: readonly string[]): Html {
     </ul>`;
 }
 
-/** The newest night first. */
 function trend({ runs, marks }: NightLog, { suite, night: current }: NightResult): Html {
   const nights = [
     ...new Set(
@@ -127,20 +112,11 @@ function trend({ runs, marks }: NightLog, { suite, night: current }: NightResult
     });
   return html`<table>
     <tr>
-      <th>night</th>
+      <th>nightly run</th>
       <th class="number">runs</th>
-      <th>found</th>
-      <th class="number">planted bugs found</th>
+      <th>findings</th>
+      <th class="number">planted bugs detected</th>
     </tr>
     ${rows}
   </table>`;
-}
-
-/** Made by hand: the policy names the hash of exactly this text. */
-function styleElement(): Html {
-  return new Html(`<style>${STYLE}</style>`);
-}
-
-function hashOf(text: string): string {
-  return createHash('sha256').update(text).digest('base64');
 }

@@ -69,8 +69,8 @@ export async function readCrash(cell: Cell, directory: string): Promise<string |
   return nameCrash(cell.target, await readFatalLine(record));
 }
 
-export function sentenceField(sentence: string | undefined): Pick<PastRun, 'sentence'> {
-  return sentence === undefined || sentence === '' ? {} : { sentence };
+export function sentenceField(text: string | undefined): Pick<PastRun, 'sentence'> {
+  return text === undefined || text === '' ? {} : { sentence: text };
 }
 
 async function readFatalLine({ exits, paths }: RunRecord): Promise<string | undefined> {
@@ -92,7 +92,7 @@ async function findGoPanic(logFile: string): Promise<string | undefined> {
     }
     return undefined;
   } catch {
-    // Without the log, the last lines still name the finding.
+    // Without the log, the finding is named after the node's last lines.
     return undefined;
   } finally {
     input.destroy();

@@ -1,8 +1,9 @@
 import type uPlot from 'uplot';
 import { colour } from './theme.ts';
+import { formatDuration } from '../../lib/duration.ts';
 
 const FONT = '12px system-ui, sans-serif';
-/** The same for all charts: their times stand above each other. */
+/** All charts use the same left margin, so that their time axes line up. */
 const LEFT = 62;
 
 const STEPS_S = [
@@ -22,27 +23,51 @@ const STEPS_S = [
   ...[1, 2, 4, 6, 12, 24, 48, 120, 240].map((hours) => hours * 3600),
 ];
 
-/** `8 s`, and `1:30 h` where seconds would be long numbers. */
-function instant(seconds: number, step: number): string {
+/** Formats a tick as `8 s`, or as `1:30 h` for steps of a minute or more. */
+function formatTimeTick(seconds: number, step: number): string {
   if (step < 60) return `${Number(seconds.toFixed(5))} s`;
   const minutes = Math.round(seconds / 60);
   return `${Math.floor(minutes / 60)}:${String(minutes % 60).padStart(2, '0')} h`;
 }
 
-/** The time below a chart, and what is beside it. */
-export function axes(beside: uPlot.Axis): uPlot.Axis[] {
-  const looks = {
+export function axes(vertical: uPlot.Axis): uPlot.Axis[] {
+  const style = {
     font: FONT,
     stroke: () => colour('faint'),
     grid: { stroke: () => colour('rule'), width: 1 },
     ticks: { stroke: () => colour('rule'), width: 1 },
   };
   const time: uPlot.Axis = {
-    ...looks,
+    ...style,
     size: 30,
     space: 60,
     incrs: STEPS_S,
-    values: (_, splits, __, ___, step) => splits.map((split) => instant(split, step)),
+    values: (_, splits, __, ___, step) => splits.map((split) => formatTimeTick(split, step)),
   };
-  return [time, { ...looks, size: LEFT, ...beside }];
+  return [time, { ...style, size: LEFT, ...vertical }];
+}
+
+/** Returns the axes of a chart with a logarithmic duration scale. */
+export function logarithmicAxes(): uPlot.Axis[] {
+  return axes({
+    splits: (_, __, min, max) => logarithmicTicks(min, max),
+    filter: (_, splits) => splits,
+    grid: { stroke: () => colour('rule'), width: 1, filter: (_, splits) => splits },
+    values: (_, splits) => splits.map((ns) => (ns === null ? '' : formatDurationTick(ns))),
+  });
+}
+
+/** Returns ticks at powers of ten, plus intermediate ticks if the range is small. */
+function logarithmicTicks(min: number, max: number): number[] {
+  const first = Math.floor(Math.log10(min));
+  const length = Math.floor(Math.log10(max)) - first + 1;
+  const steps = max / min > 100 ? [1] : [1, 2, 5];
+  return Array.from({ length }, (_, i) => steps.map((step) => step * 10 ** (first + i)))
+    .flat()
+    .filter((ns) => ns >= min && ns <= max);
+}
+
+/** Formats a duration without trailing zeros: `10 ms` instead of `10.0 ms`. */
+function formatDurationTick(ns: number): string {
+  return formatDuration(ns).replace(/\.?0+(?= )/, (zeros) => (zeros.startsWith('.') ? '' : zeros));
 }

@@ -1,6 +1,6 @@
 import { button, h } from './dom.ts';
 
-/** A command that can be copied, or selected at a click where a browser lets nobody copy. */
+/** Renders a command with a copy button, which only selects it without clipboard access. */
 export function commandLine(command: string): HTMLElement {
   const code = h('code', {}, command);
   const copy = button('Copy', `Copy the command: ${command.slice(0, 80)}`, () => {

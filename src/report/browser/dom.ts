@@ -1,25 +1,29 @@
 export type Child = Node | string | undefined;
 type Attributes = Readonly<Record<string, string | number | undefined>>;
 
-/** An element with its children. A text is always a text: nothing of a history becomes markup. */
+/** Creates an HTML element. Strings become text nodes, so history data can never become markup. */
 export function h<K extends keyof HTMLElementTagNameMap>(
   tag: K,
   attributes: Attributes = {},
   ...children: readonly Child[]
 ): HTMLElementTagNameMap[K] {
-  return filled(document.createElement(tag), attributes, children);
+  return populate(document.createElement(tag), attributes, children);
 }
 
-/** The same in a drawing. */
+/** Creates an SVG element. */
 export function s<K extends keyof SVGElementTagNameMap>(
   tag: K,
   attributes: Attributes = {},
   ...children: readonly Child[]
 ): SVGElementTagNameMap[K] {
-  return filled(document.createElementNS('http://www.w3.org/2000/svg', tag), attributes, children);
+  return populate(
+    document.createElementNS('http://www.w3.org/2000/svg', tag),
+    attributes,
+    children,
+  );
 }
 
-function filled<E extends Element>(
+function populate<E extends Element>(
   element: E,
   attributes: Attributes,
   children: readonly Child[],
@@ -37,7 +41,6 @@ export function button(text: string, label: string, onClick: () => void): HTMLBu
   return element;
 }
 
-/** A part of the page with a heading that can be linked to. */
 export function section(id: string, title: string, ...children: readonly Child[]): HTMLElement {
   return h(
     'section',

@@ -1,22 +1,22 @@
-import { timeCharts } from './charts.ts';
-import type { PageData, SideBySide } from './data.ts';
-import { h } from './dom.ts';
+import type { Charts, PageData, SideBySide } from './data.ts';
+import { h, section } from './dom.ts';
 import { answers, findings, header, isolation } from './overview.ts';
 import { sideBySide } from './side-by-side.ts';
-import { again, settings, staleReads, tables } from './tables.ts';
+import { renderCommands, settings, staleReads, tables } from './tables.ts';
 import { violations } from './violations.ts';
+import { TimeAxis } from './time-axis.ts';
 
 const text = document.getElementById('data')?.textContent ?? '{}';
 const data = JSON.parse(text) as PageData | SideBySide;
 document.title = data.title;
-document.body.append(...('runs' in data ? sideBySide(data) : oneRun(data)));
-// What the address names was not there yet when the browser looked for it.
+document.body.append(...('runs' in data ? sideBySide(data) : renderRun(data)));
+// The anchor did not exist yet when the browser tried to scroll to it.
 const { hash } = location;
 if (/^#[a-z]+(-\d+)?$/.test(hash) && !hash.startsWith('#line-')) {
   document.querySelector(hash)?.scrollIntoView();
 }
 
-function oneRun(run: PageData): readonly HTMLElement[] {
+function renderRun(run: PageData): readonly HTMLElement[] {
   const parts = [
     answers(run),
     isolation(run),
@@ -26,14 +26,36 @@ function oneRun(run: PageData): readonly HTMLElement[] {
     staleReads(run),
     ...tables(run),
     settings(run),
-    again(run),
+    renderCommands(run),
   ].filter((part) => part !== undefined);
   const links = parts.map((part) =>
     h('a', { href: `#${part.id}` }, part.querySelector('h2')?.textContent ?? ''),
   );
   return [
     header(run),
-    h('nav', { 'aria-label': 'Parts of this page' }, ...links),
+    h('nav', { 'aria-label': 'Sections of this page' }, ...links),
     h('main', {}, ...parts),
   ];
+}
+
+/** Renders the charts of latency, throughput and node roles, and the list of faults. */
+function timeCharts(charts: Charts | null): readonly HTMLElement[] {
+  if (charts === null) return [];
+  const time = new TimeAxis([{ charts }]);
+  const missing = charts.unavailable.map(({ explanation }) => h('li', {}, explanation));
+  const parts = [
+    section(
+      'time',
+      'Over time',
+      time.element,
+      missing.length === 0 ? undefined : h('ul', { class: 'unavailable' }, ...missing.slice(0, 12)),
+    ),
+  ];
+  if (charts.faults.length > 0) {
+    const list = charts.faults.map(({ number, evidence }) =>
+      h('li', { id: `fault-${number}`, tabindex: -1 }, evidence),
+    );
+    parts.push(section('faults', 'Faults and their observed effects', h('ul', {}, ...list)));
+  }
+  return parts;
 }

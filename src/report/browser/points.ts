@@ -1,10 +1,9 @@
 import type uPlot from 'uplot';
 
-/** How near the cursor must be to a point, in pixels. */
+/** The maximum distance between the cursor and a point, in pixels. */
 const NEAR = 12;
 
-/** Draws within the chart's own area alone. */
-export function clipped(plot: uPlot, draw: () => void): void {
+export function drawClipped(plot: uPlot, draw: () => void): void {
   const { ctx, bbox } = plot;
   ctx.save();
   ctx.beginPath();
@@ -14,12 +13,7 @@ export function clipped(plot: uPlot, draw: () => void): void {
   ctx.restore();
 }
 
-/**
- * The point under the cursor.
- *
- * @param heightUs - of each, on the logarithmic axis
- * @returns its number; undefined when none is near
- */
+/** Returns the index of the point under the cursor. `heightUs` holds the y values. */
 export function nearestPoint(
   plot: uPlot,
   timeUs: readonly number[],

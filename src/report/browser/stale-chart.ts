@@ -3,14 +3,14 @@ import { formatDuration, formatInstant } from '../../lib/duration.ts';
 import type { TimeChart } from './time-axis.ts';
 import type { Charts, StalePoints } from './data.ts';
 import { h } from './dom.ts';
-import { logarithmicAxes } from './logarithmic.ts';
-import { addMark, signOf } from './marks.ts';
-import { clipped, nearestPoint } from './points.ts';
+import { logarithmicAxes } from './axes.ts';
+import { addMark, markerSymbol } from './marks.ts';
+import { drawClipped, nearestPoint } from './points.ts';
 import { colour } from './theme.ts';
 
 const HEIGHT = 160;
 
-/** When reads returned old values, how late they were, and who answered: a shape for each node. */
+/** Draws the staleness of each stale read over time, with one marker shape per node. */
 export function staleChart({ staleReads, startNs, endNs }: Charts): TimeChart | undefined {
   if (staleReads === null) return undefined;
   const { nodes, lateUs, leftOut } = staleReads;
@@ -19,11 +19,11 @@ export function staleChart({ staleReads, startNs, endNs }: Charts): TimeChart | 
     [Infinity, 1],
   );
   return {
-    title: 'Stale reads: how late',
+    title: 'Staleness of reads',
     height: HEIGHT,
     legend: [
-      ...nodes.map((node, i) => h('span', { class: 'stale' }, `${signOf(i)} ${node}`)),
-      ...(leftOut === 0 ? [] : [h('span', {}, `${leftOut} that were less late are not drawn`)]),
+      ...nodes.map((node, i) => h('span', { class: 'stale' }, `${markerSymbol(i)} ${node}`)),
+      ...(leftOut === 0 ? [] : [h('span', {}, `${leftOut} less stale reads are not drawn`)]),
     ],
     data: [
       [startNs / 1e9, endNs / 1e9],
@@ -43,8 +43,8 @@ export function staleChart({ staleReads, startNs, endNs }: Charts): TimeChart | 
 }
 
 function drawReads(plot: uPlot, reads: StalePoints): void {
-  const marks = marksOf(plot, reads);
-  clipped(plot, () => {
+  const marks = buildMarkers(plot, reads);
+  drawClipped(plot, () => {
     const { ctx } = plot;
     ctx.globalAlpha = 0.6;
     ctx.fillStyle = colour('fail');
@@ -52,7 +52,7 @@ function drawReads(plot: uPlot, reads: StalePoints): void {
   });
 }
 
-function marksOf(plot: uPlot, { timeUs, lateUs, node }: StalePoints): Path2D {
+function buildMarkers(plot: uPlot, { timeUs, lateUs, node }: StalePoints): Path2D {
   const path = new Path2D();
   const r = 3 * devicePixelRatio;
   for (const [i, us] of timeUs.entries()) {
@@ -67,5 +67,5 @@ function describe({ timeUs, lateUs, node, nodes, line }: StalePoints, i: number)
   const late = formatDuration((lateUs[i] ?? 0) * 1e3);
   const at = formatInstant((timeUs[i] ?? 0) * 1e3);
   const who = nodes[node[i] ?? 0] ?? '?';
-  return `${late} late, answered by ${who}, asked at ${at}: line ${line[i]} of history.jsonl`;
+  return `${late} stale, served by ${who}, invoked at ${at}: line ${line[i]} of history.jsonl`;
 }

@@ -5,42 +5,38 @@ import { FaultStrip } from './fault-strip.ts';
 import { lanesChart } from './lanes-chart.ts';
 import { latencyChart } from './latency-chart.ts';
 import { staleChart } from './stale-chart.ts';
-import { onTheme } from './theme.ts';
+import { onThemeChange } from './theme.ts';
 import { throughputChart } from './throughput-chart.ts';
 
-/** One of the charts above each other, all on the time of the run in seconds. */
+/** One of the stacked charts. Its x axis is the time of the run in seconds. */
 export interface TimeChart {
   readonly title: string;
-  /** What its signs mean. */
   readonly legend: readonly Node[];
   readonly height: number;
   readonly options: Omit<uPlot.Options, 'width' | 'height'>;
   readonly data: uPlot.AlignedData;
-  /** Tells of what is under the cursor. */
   readonly onCursor?: (chart: uPlot) => string;
 }
 
-/** What happened in one run. */
 export interface ChartedRun {
-  /** Stands before its charts where there are several runs. */
+  /** The label of the run's charts on a page with several runs. */
   readonly name?: string;
   readonly charts: Charts;
 }
 
-/** A chart in the page, with the faults of its run. */
-interface Place {
+/** A chart's elements in the page, with the faults of its run. */
+interface ChartSlot {
   readonly chart: TimeChart;
   readonly faults: readonly PageFault[];
-  /** Above the first chart of the run. */
+  /** Only the first chart of a run has the fault labels. */
   readonly strip: FaultStrip | undefined;
   readonly box: HTMLElement;
   readonly reading: HTMLElement;
 }
 
-/** The same chart of each run below each other, so that they are easy to compare. */
+/** Charts are grouped by kind rather than by run, so that runs are easy to compare. */
 const KINDS = [latencyChart, staleChart, throughputChart, lanesChart] as const;
 
-/** Charts that show the same stretch of time, and have one cursor. */
 export class TimeAxis {
   readonly element: HTMLElement;
   readonly #plots: uPlot[] = [];
@@ -55,17 +51,17 @@ export class TimeAxis {
     ];
     const strips = new Map(runs.map((run) => [run, new FaultStrip(run.charts.faults)]));
     this.element = h('div', {}, this.#controls());
-    const begun = new Set<ChartedRun>();
+    const labelledRuns = new Set<ChartedRun>();
     for (const kind of KINDS) {
       for (const run of runs) {
         const chart = kind(run.charts, all);
         if (chart === undefined) continue;
-        const strip = begun.has(run) ? undefined : strips.get(run);
-        begun.add(run);
+        const strip = labelledRuns.has(run) ? undefined : strips.get(run);
+        labelledRuns.add(run);
         this.#add(run, chart, strip);
       }
     }
-    onTheme(() => {
+    onThemeChange(() => {
       for (const plot of this.#plots) plot.redraw(true, true);
       for (const strip of strips.values()) strip.colour();
     });
@@ -77,16 +73,16 @@ export class TimeAxis {
       { class: 'controls' },
       button('‹', 'Earlier', () => this.#move(-0.5, 1)),
       button('›', 'Later', () => this.#move(0.5, 1)),
-      button('−', 'Zoom out of the time', () => this.#move(-0.5, 2)),
-      button('+', 'Zoom into the time', () => this.#move(0.25, 0.5)),
+      button('−', 'Zoom out of the charts', () => this.#move(-0.5, 2)),
+      button('+', 'Zoom into the charts', () => this.#move(0.25, 0.5)),
       button('whole run', 'Show the whole run', () => this.#set(...this.#whole)),
-      h('span', { class: 'legend' }, 'or drag over a stretch of time; a double click shows all'),
+      h('span', { class: 'legend' }, 'or drag to select a time range; double-click to reset'),
     );
   }
 
   #add({ name, charts }: ChartedRun, chart: TimeChart, strip: FaultStrip | undefined): void {
     const title = name === undefined ? chart.title : `${chart.title}, ${name}`;
-    const place = {
+    const slot = {
       chart: { ...chart, title },
       faults: charts.faults,
       strip,
@@ -97,12 +93,12 @@ export class TimeAxis {
     if (name === undefined && strip !== undefined) this.element.append(strip.element);
     this.element.append(h('h3', {}, title), legend);
     if (name !== undefined && strip !== undefined) this.element.append(strip.element);
-    this.element.append(place.box, place.reading);
-    // Its width is known when it is a part of the page.
-    requestAnimationFrame(() => this.#plot(place));
+    this.element.append(slot.box, slot.reading);
+    // The width is known only after the element is attached to the page.
+    requestAnimationFrame(() => this.#plot(slot));
   }
 
-  #plot({ chart, faults, strip, box, reading }: Place): void {
+  #plot({ chart, faults, strip, box, reading }: ChartSlot): void {
     const { options, data, height, title } = chart;
     const width = box.clientWidth;
     const plot = new uPlot(
@@ -140,7 +136,7 @@ export class TimeAxis {
     }).observe(box);
   }
 
-  /** What one shows, all show. */
+  /** Applies the time range of one chart to all others. */
   #follow(plot: uPlot, key: string): void {
     if (key !== 'x' || this.#isSetting) return;
     const { min, max } = plot.scales['x'] ?? {};
@@ -150,7 +146,7 @@ export class TimeAxis {
     this.#isSetting = false;
   }
 
-  /** @param by - of what is shown now @param factor - how much more is shown then */
+  /** Shifts the range by the fraction `by` of its width, and scales it by `factor`. */
   #move(by: number, factor: number): void {
     const { min = 0, max = 0 } = this.#plots[0]?.scales['x'] ?? {};
     const length = max - min;
@@ -165,7 +161,6 @@ export class TimeAxis {
   }
 }
 
-/** A band for the time in which each was in force, behind everything else. */
 function drawFaults(plot: uPlot, faults: readonly PageFault[]): void {
   const { ctx, bbox } = plot;
   ctx.save();

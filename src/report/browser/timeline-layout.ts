@@ -1,6 +1,6 @@
 import type { PageOperation, Violation } from './data.ts';
 
-/** Of one character of a label. */
+/** The width of one label character, in pixels. */
 const CHARACTER = 6.7;
 const LABEL_MAX = 34;
 const LANE_HIGH = 46;
@@ -17,14 +17,14 @@ export interface TimelineBar {
   readonly width: number;
   readonly y: number;
   readonly height: number;
-  /** Empty where there is no room for one. */
+  /** Empty if the bar is too short for a label. */
   readonly label: string;
-  /** Its place in the last legal order, from 1. */
+  /** The position in the longest valid linearization, from 1. */
   readonly place: number | undefined;
-  /** Its node, and what was broken. */
+  /** The caption with the node and the active faults. */
   readonly below: string;
   readonly isCulprit: boolean;
-  /** One of those that matter most, drawn larger. */
+  /** True for the key operations of the violation, which are drawn larger. */
   readonly isNamed: boolean;
 }
 
@@ -41,8 +41,8 @@ export interface TimelineLayout {
   }[];
 }
 
-/** How a violation is seen: from where the few operations that matter follow. */
-class Sight {
+/** Decides which operations of a violation are highlighted and how they are labelled. */
+class Highlighter {
   readonly #culprit: number;
   readonly #faults: Violation['faults'];
 
@@ -65,11 +65,13 @@ class Sight {
     return this.isCulprit(operation) ? `✕ ${short}` : short;
   }
 
-  /** The node, and the faults that were in force while the client waited. */
+  /** Returns the caption: the node and the faults that were active during the operation. */
   below({ node, begin, end }: PageOperation): string {
     const inForce = this.#faults
       .filter((fault) => fault.begin < (end ?? Infinity) && (fault.end ?? Infinity) > begin)
-      .map(({ shortName, victims }) => `${shortName}${victims.includes(node) ? ' hit it' : ''}`);
+      .map(
+        ({ shortName, victims }) => `${shortName}${victims.includes(node) ? ' (affected)' : ''}`,
+      );
     return [node, ...inForce.slice(0, 2)].join(' · ');
   }
 
@@ -79,30 +81,31 @@ class Sight {
   }
 }
 
-/** The step with which everything is seen at once, if it can be. @param width - that there is */
-export function fittingStep(violation: Violation, width: number): number {
+/** Returns the event spacing at which the timeline fits `width` pixels, if possible. */
+export function stepToFit(violation: Violation, width: number): number {
   const events = 2 * violation.operations.length;
-  const room = width - layoutTimeline(violation, 0).width;
-  return Math.min(STEP_MAX, Math.max(STEP_MIN, room / Math.max(1, events)));
+  const availableWidth = width - layoutTimeline(violation, 0).width;
+  return Math.min(STEP_MAX, Math.max(STEP_MIN, availableWidth / Math.max(1, events)));
 }
 
 /**
- * Places the operations around a violation. Events stand in their order, one step apart, whatever time went by:
- * between two it may be microseconds here and seconds there. Those that prove the violation get room for their labels.
+ * Lays out the operations around a violation. Events are evenly spaced in their order, because real
+ * gaps range from microseconds to seconds. Operations of the proof get extra space for their
+ * labels.
  *
- * @param step - pixels from one event to the next
+ * @param step - the pixels between two events
  */
 export function layoutTimeline(violation: Violation, step: number): TimelineLayout {
   const { operations, order, faults } = violation;
-  const sight = new Sight(violation);
-  const closings = closingsOf(operations);
-  const places = placesOf(violation, { sight, step, closings });
+  const highlighter = new Highlighter(violation);
+  const closings = findBarEnds(operations);
+  const places = layoutEvents(violation, { highlighter, step, closings });
   const last = Math.max(LEFT, ...places.values());
   const width = last + RIGHT;
   const xs = [...places].toSorted(([a], [b]) => a - b);
   const xOf = (position: number): number =>
     places.get(position) ?? xs.find(([at]) => at >= position)?.[1] ?? width;
-  const lanes = lanesOf(operations, sight);
+  const lanes = layoutLanes(operations, highlighter);
   const bottom = Math.max(TOP, ...[...lanes.values()].map(({ y, height }) => y + height));
   const bars = operations.map((operation): TimelineBar => {
     const lane = lanes.get(operation.client);
@@ -110,20 +113,20 @@ export function layoutTimeline(violation: Violation, step: number): TimelineLayo
     const closing = closings.get(operation);
     const end =
       closing === undefined ? width : xOf(closing) - (operation.outcome === 'info' ? 2 : 0);
-    const isNamed = sight.isNamed(operation);
+    const isNamed = highlighter.isNamed(operation);
     const place = order.indexOf(operation.line);
-    const label = sight.label(operation);
-    const hasRoom = isNamed || end - x > label.length * CHARACTER + 24;
+    const label = highlighter.label(operation);
+    const hasSpace = isNamed || end - x > label.length * CHARACTER + 24;
     return {
       operation,
       x,
       width: Math.max(3, end - x),
       y: (lane?.y ?? 0) + (isNamed ? 3 : lane?.height === LANE_HIGH ? 6 : 2),
       height: isNamed ? 22 : 15,
-      label: hasRoom ? label : '',
-      below: sight.below(operation),
+      label: hasSpace ? label : '',
+      below: highlighter.below(operation),
       place: place < 0 ? undefined : place + 1,
-      isCulprit: sight.isCulprit(operation),
+      isCulprit: highlighter.isCulprit(operation),
       isNamed,
     };
   });
@@ -139,14 +142,14 @@ export function layoutTimeline(violation: Violation, step: number): TimelineLayo
   };
 }
 
-/** A lane for each client; first and higher those with operations that matter. */
-function lanesOf(
+/** Assigns one lane per client. Lanes with highlighted operations come first and are taller. */
+function layoutLanes(
   operations: readonly PageOperation[],
-  sight: Sight,
+  highlighter: Highlighter,
 ): ReadonlyMap<string, { readonly y: number; readonly height: number }> {
   const clients = [...Map.groupBy(operations, ({ client }) => client)].map(([name, own]) => ({
     name,
-    isHigh: own.some((operation) => sight.isNamed(operation)),
+    isHigh: own.some((operation) => highlighter.isNamed(operation)),
   }));
   let y = TOP;
   const lanes = new Map<string, { y: number; height: number }>();
@@ -158,11 +161,8 @@ function lanesOf(
   return lanes;
 }
 
-/**
- * Where a bar ends: at its completion. What may take effect at any time is drawn until its client goes on, and to the
- * end where it does not.
- */
-function closingsOf(operations: readonly PageOperation[]): ReadonlyMap<PageOperation, number> {
+/** Returns where each bar ends. An unknown outcome lasts until the client's next invocation. */
+function findBarEnds(operations: readonly PageOperation[]): ReadonlyMap<PageOperation, number> {
   const closings = new Map<PageOperation, number>();
   for (const own of Map.groupBy(operations, ({ client }) => client).values()) {
     for (const [i, operation] of own.entries()) {
@@ -173,16 +173,16 @@ function closingsOf(operations: readonly PageOperation[]): ReadonlyMap<PageOpera
   return closings;
 }
 
-interface Placing {
-  readonly sight: Sight;
+interface EventLayoutOptions {
+  readonly highlighter: Highlighter;
   readonly step: number;
   readonly closings: ReadonlyMap<PageOperation, number>;
 }
 
-/** The x of each event, by its position in the history. */
-function placesOf(
+/** Returns the x coordinate of each event, by history position. */
+function layoutEvents(
   { operations, order }: Violation,
-  { sight, step, closings }: Placing,
+  { highlighter, step, closings }: EventLayoutOptions,
 ): ReadonlyMap<number, number> {
   const ends = new Map([...closings].map(([operation, closing]) => [closing, operation]));
   const positions = [...new Set(operations.flatMap(({ begin, end }) => [begin, end ?? begin]))];
@@ -193,8 +193,12 @@ function placesOf(
     const ended = ends.get(position);
     if (ended !== undefined) {
       const isPlaced = order.includes(ended.line);
-      const room = sight.isNamed(ended) ? sight.widthOf(ended) : isPlaced ? 18 : 0;
-      x = Math.max(x, (places.get(ended.begin) ?? x) + room);
+      const availableWidth = highlighter.isNamed(ended)
+        ? highlighter.widthOf(ended)
+        : isPlaced
+          ? 18
+          : 0;
+      x = Math.max(x, (places.get(ended.begin) ?? x) + availableWidth);
     }
     places.set(position, x);
   }

@@ -2,12 +2,12 @@ import type { PageData, PageOperation, Violation } from './data.ts';
 import { button, h, section } from './dom.ts';
 import { formatDuration, formatInstant } from '../../lib/duration.ts';
 import { drawTimeline, namesWidth } from './timeline.ts';
-import { fittingStep } from './timeline-layout.ts';
+import { stepToFit } from './timeline-layout.ts';
 
-/** Each step doubles what is seen, or halves it. */
+/** Each zoom level doubles the event spacing. */
 const ZOOM_MAX = 5;
 
-/** The history around each failed key, one at a time; undefined when none failed. */
+/** Renders the history around each failed key; undefined if no key failed. */
 export function violations({
   violations: all,
   violationsLeftOut,
@@ -19,13 +19,13 @@ export function violations({
     violationsLeftOut === 0
       ? undefined
       : h('p', { class: 'fact' }, `${violationsLeftOut} more keys failed: see verdict.json`);
-  return section('violations', 'The history around it', ...view.parts, more);
+  return section('violations', 'History around the violation', ...view.parts, more);
 }
 
 class ViolationView {
   readonly #all: readonly Violation[];
   readonly #choice = h('select', { 'aria-label': 'Failed key' });
-  readonly #sentence = h('p', { class: 'sentence' });
+  readonly #explanation = h('p', { class: 'sentence' });
   readonly #drawing = h('div');
   readonly #details = h('p', { class: 'details', 'aria-live': 'polite' });
   readonly #notes = h('div');
@@ -43,7 +43,7 @@ class ViolationView {
     this.#choice.addEventListener('change', () => this.#show(Number(this.#choice.value)));
     addEventListener('hashchange', () => this.#followAddress());
     this.#show(0);
-    // Its width is known only when the page is laid out.
+    // The width is known only after the page is laid out.
     let width = 0;
     new ResizeObserver(() => {
       if (this.#drawing.clientWidth === width) return;
@@ -76,14 +76,14 @@ class ViolationView {
     const legend = h(
       'p',
       { class: 'legend' },
-      h('span', { class: 'key culprit' }, '✕ fits nowhere'),
-      h('span', { class: 'key proof' }, 'with it proves the violation'),
-      h('span', { class: 'key unneeded' }, 'the proof does not need its result'),
-      h('span', { class: 'key placed' }, '1 2 3 the last legal order'),
-      h('span', { class: 'key weak' }, 'at any time, or never'),
-      h('span', {}, 'Events in their order, not to scale.'),
+      h('span', { class: 'key culprit' }, '✕ cannot be linearized'),
+      h('span', { class: 'key proof' }, 'part of the proof'),
+      h('span', { class: 'key unneeded' }, 'result not needed for the proof'),
+      h('span', { class: 'key placed' }, '1 2 3 longest valid linearization'),
+      h('span', { class: 'key weak' }, 'outcome unknown'),
+      h('span', {}, 'Events are in order but not to scale.'),
     );
-    return [controls, this.#sentence, this.#drawing, legend, this.#details, this.#notes];
+    return [controls, this.#explanation, this.#drawing, legend, this.#details, this.#notes];
   }
 
   #show(index: number, line?: number): void {
@@ -91,7 +91,7 @@ class ViolationView {
     if (violation === undefined) return;
     this.#index = index;
     this.#choice.value = String(index);
-    this.#sentence.textContent = violation.sentence;
+    this.#explanation.textContent = violation.explanation;
     this.#line = line ?? violation.culprit;
     const order = violation.order.map((each) => {
       const operation = violation.operations.find((one) => one.line === each);
@@ -100,11 +100,11 @@ class ViolationView {
     this.#notes.replaceChildren(
       h('ul', {}, ...violation.notes.map((note) => h('li', {}, note))),
       order.length === 0
-        ? h('p', {}, 'No operation could be placed before it.')
+        ? h('p', {}, 'No earlier operation could be linearized.')
         : h(
             'details',
             {},
-            h('summary', {}, `How the last legal order ends (${order.length})`),
+            h('summary', {}, `End of the longest valid linearization (${order.length})`),
             h('ol', {}, ...order),
           ),
     );
@@ -115,11 +115,11 @@ class ViolationView {
   #draw(): void {
     const violation = this.#all[this.#index];
     if (violation === undefined) return;
-    const room = this.#drawing.clientWidth - namesWidth(violation) - 4;
+    const availableWidth = this.#drawing.clientWidth - namesWidth(violation) - 4;
     const drawing = drawTimeline({
       violation,
-      step: fittingStep(violation, room) * 2 ** this.#zoom,
-      room,
+      step: stepToFit(violation, availableWidth) * 2 ** this.#zoom,
+      availableWidth,
       selected: this.#line,
       onSelect: (operation) => this.#select(operation),
     });
@@ -128,7 +128,7 @@ class ViolationView {
     const scroll = drawing.querySelector('.scroll');
     if (scroll !== null) scroll.scrollLeft = scrolled;
     const chosen = violation.operations.find(({ line }) => line === this.#line);
-    this.#details.replaceChildren(...(chosen === undefined ? [] : detailsOf(chosen)));
+    this.#details.replaceChildren(...(chosen === undefined ? [] : renderDetails(chosen)));
   }
 
   #select(operation: PageOperation): void {
@@ -136,11 +136,11 @@ class ViolationView {
     this.#draw();
     this.#drawing.querySelector<SVGElement>('.chosen')?.focus({ preventScroll: true });
     this.#scrollToChosen(false);
-    // The address of this very operation, for whom it is sent to.
+    // The URL then links to this operation and can be shared.
     if (operation.line > 0) history.replaceState(null, '', `#line-${operation.line}`);
   }
 
-  /** @param isCentred - or only as far as it takes to see it */
+  /** @param isCentred - if false, scrolls only when the operation is out of view */
   #scrollToChosen(isCentred: boolean = true): void {
     const scroll = this.#drawing.querySelector('.scroll');
     const rect = this.#drawing.querySelector<SVGRectElement>('.chosen rect');
@@ -151,7 +151,7 @@ class ViolationView {
     if (isCentred || !isSeen) scroll.scrollLeft = end - scroll.clientWidth * 0.75;
   }
 
-  /** `#line-2627`: an operation, wherever it stands. */
+  /** Shows the operation that a URL fragment such as `#line-2627` names. */
   #followAddress(): void {
     const line = Number(/^#line-(\d+)$/.exec(location.hash)?.[1]);
     if (!Number.isInteger(line)) return;
@@ -165,19 +165,21 @@ class ViolationView {
 }
 
 function linkTo({ line, text, client, node }: PageOperation): HTMLElement {
-  const words = `${text}, ${client} on ${node}`;
-  return line > 0 ? h('a', { href: `#line-${line}` }, words) : h('span', {}, words);
+  const label = `${text}, ${client} on ${node}`;
+  return line > 0 ? h('a', { href: `#line-${line}` }, label) : h('span', {}, label);
 }
 
-function detailsOf(operation: PageOperation): readonly Node[] {
+function renderDetails(operation: PageOperation): readonly Node[] {
   const { line, text, client, node, outcome, beginNs, endNs, isWeak } = operation;
   const from = beginNs === null ? '' : `, ${formatInstant(beginNs)}`;
   const to = endNs === null ? '' : ` to ${formatInstant(endNs)}`;
   const took = beginNs === null || endNs === null ? '' : ` (${formatDuration(endNs - beginNs)})`;
   const ended = { ok: '', fail: '; it failed', info: '; its outcome is unknown' }[outcome];
   const unneeded = isWeak ? '; the proof does not need its result' : '';
-  const said = `${client} on ${node}${from}${to}${took}${ended}${unneeded}`;
+  const details = `${client} on ${node}${from}${to}${took}${ended}${unneeded}`;
   const where =
-    line > 0 ? h('a', { href: `#line-${line}` }, `line ${line} of history.jsonl`) : 'made by Gong';
-  return [h('strong', {}, text), document.createTextNode(`, ${said}, `), h('span', {}, where)];
+    line > 0
+      ? h('a', { href: `#line-${line}` }, `line ${line} of history.jsonl`)
+      : 'synthetic operation';
+  return [h('strong', {}, text), document.createTextNode(`, ${details}, `), h('span', {}, where)];
 }

@@ -1,15 +1,16 @@
+import { plural } from '../../lib/text.ts';
 import type { Finding } from '../browser/data.ts';
-import { crashesOf, describeExit, hasCrashed } from '../exit-of-node.ts';
+import { crashesOf } from '../exit-of-node.ts';
 import { reportExpectations } from '../known-failures.ts';
 import type { RunRecord } from '../record.ts';
 import { describeAnomaly } from '../text/anomalies.ts';
-import { describeEarlyEnd } from '../text/early-end.ts';
 import { describeThreshold, thresholdsOf } from '../thresholds.ts';
 import { told } from './texts.ts';
+import { keyName, listProblems } from '../text/run-details.ts';
 
 const LINES_MAX = 60;
 
-/** What a run found beside the verdict, the worst first. */
+/** Lists the results of a run other than the verdict, with problems first. */
 export function findingsOf(record: RunRecord): readonly Finding[] {
   const findings = [
     anomalies(record),
@@ -18,7 +19,7 @@ export function findingsOf(record: RunRecord): readonly Finding[] {
     thresholds(record),
     beside(record),
     known(record),
-    { title: 'What is missing', tone: 'doubt', lines: record.missing } as const,
+    { title: 'Missing data', tone: 'doubt', lines: record.missing } as const,
   ];
   return findings
     .filter(({ lines }) => lines.length > 0)
@@ -35,22 +36,22 @@ function anomalies({ outcome }: RunRecord): Finding {
 function crashes({ exits }: RunRecord): Finding {
   const { told: crashed, more } = crashesOf(exits);
   const lines = crashed.flatMap(({ node, sentence, lastLines = [] }) => [
-    `${sentence}${lastLines.length === 0 ? '' : `; its last lines, of logs/${node}.log:`}`,
+    `${sentence}${lastLines.length === 0 ? '' : `; last lines of logs/${node}.log:`}`,
     ...lastLines,
   ]);
   if (more > 0) lines.push(`… and ${more} more`);
-  return { title: 'Nodes that crashed', tone: 'bad', lines };
+  return { title: 'Node crashes', tone: 'bad', lines };
 }
 
 function gates({ gateFailures, outcome }: RunRecord): Finding {
   const kept = outcome?.gatesKept ?? [];
   if (gateFailures.length === 0) {
-    const lines = kept.length === 0 ? [] : [`all ${kept.length} kept: ${kept.join(', ')}`];
-    return { title: 'Gates: what a run must prove', tone: 'good', lines };
+    const lines = kept.length === 0 ? [] : [`${kept.length} passed: ${kept.join(', ')}`];
+    return { title: 'Sanity checks', tone: 'good', lines };
   }
   const lines = gateFailures.map(({ gate, sentence }) => `${gate}: ${sentence}`);
-  if (kept.length > 0) lines.push(`${kept.length} others kept`);
-  return { title: 'Gates: this run proved nothing', tone: 'bad', lines };
+  if (kept.length > 0) lines.push(`${plural(kept.length, 'other check')} passed`);
+  return { title: 'Sanity checks failed: this run proved nothing', tone: 'bad', lines };
 }
 
 function thresholds({ statistics }: RunRecord): Finding {
@@ -59,17 +60,12 @@ function thresholds({ statistics }: RunRecord): Finding {
   return { title: 'Thresholds', tone, lines: results.map(describeThreshold) };
 }
 
-function beside({ exits, outcome, verdict }: RunRecord): Finding {
-  const lines = (outcome?.errors ?? []).map(({ code, what, why }) => `${code} ${what}: ${why}`);
-  for (const exit of exits) if (!hasCrashed(exit)) lines.push(describeExit(exit));
-  const silent = outcome?.silentNodes ?? [];
-  if (silent.length > 0) lines.push(`final reads were not all answered by ${silent.join(', ')}`);
-  if (outcome?.endedEarly) lines.push(describeEarlyEnd(outcome.endedEarly));
-  if (outcome?.interrupted === true) lines.push('the run was interrupted');
-  for (const { key, reason } of verdict?.unknown ?? []) {
-    lines.push(`${key === null ? 'the object' : `key ${told(key)}`} was not decided (${reason})`);
+function beside(record: RunRecord): Finding {
+  const lines = listProblems(record);
+  for (const { key, reason } of record.verdict?.unknown ?? []) {
+    lines.push(`${keyName(key && told(key))} was not decided (${reason})`);
   }
-  return { title: 'What went wrong beside', tone: 'doubt', lines };
+  return { title: 'Other problems', tone: 'doubt', lines };
 }
 
 function known({ outcome }: RunRecord): Finding {

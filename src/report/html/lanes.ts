@@ -1,13 +1,12 @@
 import { existsSync } from 'node:fs';
-import type { Lane, LaneStretch } from '../browser/data.ts';
+import type { Lane, RoleInterval } from '../browser/data.ts';
 import { type ClusterEvent, readClusterLog } from '../../results/cluster-log.ts';
 
-/** Changes that are kept of one node: one in a loop of elections would fill the page. */
-const STRETCHES_MAX = 1_000;
+/** The maximum number of role changes per node. An election loop would otherwise fill the page. */
+const INTERVALS_MAX = 1_000;
 
-/** A lane under way. */
 class NodeLane {
-  readonly #stretches: { startNs: number; endNs: number; role: string; term: number | null }[] = [];
+  readonly #intervals: { startNs: number; endNs: number; role: string; term: number | null }[] = [];
   readonly #restartsNs: number[] = [];
   #pid: number | null = null;
   #isFull = false;
@@ -22,23 +21,23 @@ class NodeLane {
       this.#pid = event.pid;
     }
     if (this.#isFull) return;
-    const last = this.#stretches.at(-1);
+    const last = this.#intervals.at(-1);
     if (last !== undefined) last.endNs = time;
     if (last?.role === role && last.term === term) return;
-    if (this.#stretches.length < STRETCHES_MAX) {
-      this.#stretches.push({ startNs: time, endNs: time, role, term });
+    if (this.#intervals.length < INTERVALS_MAX) {
+      this.#intervals.push({ startNs: time, endNs: time, role, term });
     } else {
       this.#isFull = true;
     }
   }
 
   lane(node: string): Lane {
-    const stretches: readonly LaneStretch[] = this.#stretches;
-    return { node, stretches, restartsNs: this.#restartsNs.slice(0, STRETCHES_MAX) };
+    const intervals: readonly RoleInterval[] = this.#intervals;
+    return { node, intervals, restartsNs: this.#restartsNs.slice(0, INTERVALS_MAX) };
   }
 }
 
-/** What each node said of itself over time; what can be read of a damaged log. */
+/** Reads the role and term of each node over time. A corrupt log is read as far as possible. */
 export async function readLanes(path: string): Promise<readonly Lane[]> {
   const lanes = new Map<string, NodeLane>();
   if (!existsSync(path)) return [];
@@ -50,7 +49,7 @@ export async function readLanes(path: string): Promise<readonly Lane[]> {
       lane.add(event);
     }
   } catch {
-    // The record names it as damaged.
+    // `readRunRecord` already reports the corrupt log.
   }
   return [...lanes]
     .map(([node, lane]) => lane.lane(node))

@@ -13,7 +13,7 @@ import {
 
 const PICTURE_WIDTH = 100;
 
-/** The result as a whole `explain.md`. Its pictures are text, so it needs no other file. */
+/** Formats the result as a self-contained `explain.md`, with diagrams as text. */
 export function isolationMarkdown(result: IsolationResult): string {
   const blocks = [
     [`# ${isolationHeadline(result)}: ${result.isolation}`],

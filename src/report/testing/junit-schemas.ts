@@ -3,10 +3,8 @@ import { join } from 'node:path';
 import { validateXML } from 'xmllint-wasm';
 
 const TESTDATA = join(import.meta.dirname, '../testdata');
-/** The strictest readers' own. */
 export const SCHEMAS: readonly string[] = ['jenkins-junit.xsd', 'junit-ant.xsd'];
 
-/** What the schemas say against it. */
 export async function objections(xml: string): Promise<readonly string[]> {
   const found: string[] = [];
   for (const name of SCHEMAS) {

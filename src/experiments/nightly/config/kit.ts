@@ -1,6 +1,3 @@
-/**
- * What `gong.config.ts` imports: `import { defineConfig } from 'gong/config'`. When gong loads such a file this
- * name is known wherever the file lies.
- */
+/** The entry point `gong/config`, which Gong resolves for a configuration file anywhere. */
 export type { GongConfig, RunOptions, SuiteConfig, SuiteTarget } from './config.ts';
-export { defineConfig } from './define.ts';
+export { defineConfig } from './config.ts';
