@@ -3,7 +3,7 @@ import { nemeses } from './index.ts';
 
 const bands = [...nemeses.values()].map(({ band }) => band);
 
-/** Contrast of two colours, 1 to 21. @see WCAG 2.2, contrast ratio */
+/** Returns the contrast ratio of two colours, from 1 to 21. @see WCAG 2.2 */
 function contrast(one: string, other: string): number {
   const luminance = (colour: string): number => {
     const [r = 0, g = 0, b = 0] = [1, 3, 5].map((at) => {
@@ -16,13 +16,13 @@ function contrast(one: string, other: string): number {
   return (light + 0.05) / (dark + 0.05);
 }
 
-test('no two kinds have the same name or colour in a chart', () => {
+test('each fault kind has a unique chart label and colour', () => {
   for (const field of ['label', 'light', 'dark'] as const) {
     expect(new Set(bands.map((band) => band[field])).size).toBe(bands.length);
   }
 });
 
-test('every colour stands out from the background of its theme', () => {
+test('each fault colour has enough contrast on the light and dark backgrounds', () => {
   for (const { light, dark } of bands) {
     for (const colour of [light, dark]) expect(colour).toMatch(/^#[0-9a-f]{6}$/);
     expect(contrast(light, '#ffffff')).toBeGreaterThan(4.5);

@@ -7,31 +7,31 @@ import { eachAlone, type FaultValue, integerIn, linksIn, linksOf } from './fault
 import { nodeShapes } from './node-shapes.ts';
 
 const KIB = 1024;
-/** Enough for heartbeats, too little for the entries of busy clients. */
+/** This bandwidth is enough for heartbeats but not for the log entries of busy clients. */
 const KIB_PER_SECOND = { min: 8, max: 64 };
-/** Of a fault that comes from a file. */
+/** The range that a schedule file may specify. */
 const BYTES_PER_SECOND = { min: KIB, max: 1024 ** 3 };
 
-/** Bytes had to wait for their turn on the links, while an operation was under way at a victim. */
+/** Evidence that the links throttled traffic while a victim had an operation in flight. */
 const bandwidthSpent: Evidence = {
   name: 'bandwidth-spent',
   service: 'slow',
   missing: (fault) =>
     (fault.links?.throttledBytes ?? 0) > 0
       ? unasked(fault)
-      : `bytes to wait for their turn on its links, but all of them went through at once: ${MORE_REQUESTS}`,
+      : `traffic on its links to be throttled, but it stayed below the limit: ${MORE_REQUESTS}`,
   seen: ({ links }) =>
-    links === undefined ? [] : [`${links.throttledBytes ?? 0} bytes waited for their turn`],
+    links === undefined ? [] : [`${links.throttledBytes ?? 0} bytes throttled`],
 };
 
 /**
- * Has the links between some nodes and the others carry little: what is sent faster waits in line, heartbeats
- * behind entries.
+ * Limits the bandwidth of the victims' links. Excess traffic queues up, so heartbeats wait behind
+ * log entries.
  */
 export const bandwidth: Nemesis = {
   kind: 'bandwidth',
   requires: 'bandwidth',
-  about: 'lets the links of nodes carry 8 to 64 KiB a second',
+  about: 'limits the links of nodes to 8 to 64 KiB/s',
   band: { label: 'bandwidth', light: '#4338ca', dark: '#a5b4fc' },
   shapes: nodeShapes({
     evidence: [bandwidthSpent],
@@ -53,10 +53,10 @@ export const bandwidth: Nemesis = {
 };
 
 async function inject(cluster: Cluster, { value }: ResolvedFault): Promise<AsyncDisposable> {
-  const links = defined(cluster.links, 'a plan with bandwidth needs control of links');
+  const links = defined(cluster.links, 'the bandwidth fault requires link control');
   const named = linksOf(cluster, bandwidth.kind, value);
   const fault = await links.throttle?.(named, bytesPerSecondIn(value));
-  return defined(fault, 'a plan with bandwidth needs links that can be narrow');
+  return defined(fault, 'the bandwidth fault requires links that support throttling');
 }
 
 function bytesPerSecondIn(value: FaultValue): number {

@@ -9,15 +9,18 @@ import { lookAt, ofEveryVictim } from './evidence.ts';
 import { type FaultValue, nanosecondsIn, victimsIn } from './fault-value.ts';
 import { nodeShapes } from './node-shapes.ts';
 
-/** From what an operator gets wrong by hand to what a dead battery does: 10 s to 30 days. */
+/** Clock jumps range from an operator's mistake (10 s) to a dead clock battery (30 days). */
 const JUMP_S = { min: 10, max: 30 * 24 * 3600 };
-/** Of a fault that comes from a file: ten years. */
+/** A schedule file may specify a jump of up to ten years. */
 const JUMP_NS_MAX = 10 * 365 * 24 * 3600 * SECOND;
 
-/** A clock is read to the second, and over a busy machine's connection. */
+/**
+ * The measurement tolerance: a clock is read with one-second resolution, possibly on a busy
+ * machine.
+ */
 const CLOCK_ERROR_NS = 3 * SECOND;
 
-/** The clock of every victim was off by what was asked for, and right again after the heal. */
+/** Evidence that each victim's clock moved by the requested offset and was restored by the heal. */
 const clockJumped: Evidence = {
   name: 'clock-jumped',
   service: 'kept',
@@ -30,20 +33,20 @@ const clockJumped: Evidence = {
       const wrong = (moment: Moment, expectedNs: number): string | undefined => {
         const found = aheadNs(moment);
         if (typeof beforeNs !== 'number' || typeof found !== 'number') {
-          return 'did not tell the time';
+          return 'could not be read';
         }
         const movedNs = found - beforeNs;
         return Math.abs(movedNs - expectedNs) <= CLOCK_ERROR_NS
           ? undefined
-          : `had moved by ${signed(movedNs)}`;
+          : `moved by ${signed(movedNs)}`;
       };
       const inForce = wrong('in-force', askedNs);
       if (inForce !== undefined) {
         return `the clock of ${node} to move by ${signed(askedNs)}, but it ${inForce}`;
       }
-      // Before the heal nobody can have looked after it.
+      // Until the fault is healed, there is no post-heal observation.
       const healed = aheadNs('healed') === undefined ? undefined : wrong('healed', 0);
-      return healed && `the clock of ${node} to be right after the heal, but it ${healed}`;
+      return healed && `the clock of ${node} to be correct after the heal, but it ${healed}`;
     }),
   seen: (fault) =>
     fault.victims.flatMap((node) => {
@@ -55,13 +58,13 @@ const clockJumped: Evidence = {
 };
 
 /**
- * Has the wall clocks of nodes jump, forward or back, and back to the true time when it heals. Monotonic clocks
- * go on as they were: who measures time by them alone feels nothing, and must not.
+ * Shifts the victims' wall clocks forward or back until the heal. Monotonic clocks are unaffected,
+ * so a store that uses only monotonic time must not notice.
  */
 export const clock: Nemesis = {
   kind: 'clock',
   requires: 'clocks',
-  about: 'has wall clocks jump by 10 s to 30 days, forward or back',
+  about: 'shifts wall clocks forward or back by 10 s to 30 days',
   band: { label: 'clock', light: '#a16207', dark: '#fde047' },
   shapes: nodeShapes({
     evidence: [clockJumped],
@@ -75,11 +78,11 @@ export const clock: Nemesis = {
 };
 
 async function inject(cluster: Cluster, fault: ResolvedFault): Promise<SeenFault> {
-  const clocks = defined(cluster.clocks, 'a plan with clock needs control of clocks');
+  const clocks = defined(cluster.clocks, 'the clock fault requires clock control');
   return clocks.jump(victimsIn(cluster, clock.kind, fault), jumpIn(fault.value));
 }
 
-/** As many short ones as long ones, as many forward as back. */
+/** Draws a jump with a log-uniform size and a random direction. */
 function drawJump(random: Random): number {
   const seconds = Math.round(JUMP_S.min * (JUMP_S.max / JUMP_S.min) ** random.float());
   return random.pick([1, -1]) * seconds * SECOND;
@@ -88,7 +91,7 @@ function drawJump(random: Random): number {
 function jumpIn(value: FaultValue): number {
   const within = (min: number, max: number): number =>
     nanosecondsIn(clock.kind, value, { name: 'aheadNs', min, max });
-  // A shorter one could not be told from the error with which a node's clock is read.
+  // A shorter jump would be indistinguishable from the measurement error.
   return within(-JUMP_NS_MAX, JUMP_NS_MAX) < 0
     ? within(-JUMP_NS_MAX, -JUMP_S.min * SECOND)
     : within(JUMP_S.min * SECOND, JUMP_NS_MAX);

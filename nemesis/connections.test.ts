@@ -13,7 +13,7 @@ import { makeRandom } from '../src/lib/prng.ts';
 import { linksIn } from './fault-value.ts';
 import { partition } from './partition.ts';
 
-// Generous: a busy machine is no bug.
+// The timeout is generous so that a busy machine does not fail the test.
 vi.setConfig({ testTimeout: 120_000 });
 
 function until(claim: () => Promise<void>): Promise<void> {
@@ -46,7 +46,7 @@ async function statuses(cluster: LocalCluster): Promise<ReadonlyMap<NodeId, Fake
   return new Map(await Promise.all(all));
 }
 
-/** One message on each of these links, and what becomes of it. */
+/** Sends one message on each given link and tracks its delivery. */
 class Messages {
   readonly #cluster: LocalCluster;
   readonly #links: readonly Link[];
@@ -72,13 +72,13 @@ class Messages {
     return messages;
   }
 
-  /** Those that have arrived by now. */
+  /** Returns the links whose message has arrived. */
   async arrived(): Promise<readonly Link[]> {
     const all = await statuses(this.#cluster);
     return this.#links.filter((link) => all.get(link.to)?.received.includes(this.#textOf(link)));
   }
 
-  /** Those of which all bytes wait in a link. */
+  /** Returns the links that are holding back their entire message. */
   async held(): Promise<readonly Link[]> {
     const bytes = await this.#heldBytes();
     return this.#links.filter(
@@ -100,7 +100,7 @@ class Messages {
   }
 }
 
-/** Whom each node reached, itself included. */
+/** The nodes that each node reached, including itself. */
 type Reached = ReadonlyMap<NodeId, readonly NodeId[]>;
 
 interface Seen {
@@ -126,7 +126,7 @@ function twoSides({ nodes, victims, reached }: Seen): void {
   }
 }
 
-/** What each shape promises, said of the messages alone. */
+/** The connectivity that each partition shape guarantees, checked by message delivery alone. */
 const PROMISES: Readonly<Record<string, (seen: Seen) => void>> = {
   one: victimsAreAlone,
   minority: victimsAreAlone,
@@ -148,14 +148,14 @@ const PROMISES: Readonly<Record<string, (seen: Seen) => void>> = {
   bridge({ nodes, victims, reached }) {
     const [bridge, ...others] = nodes.filter((node) => !victims.includes(node));
     expect(others).toEqual([]);
-    const middle = defined(bridge, 'one node is no victim');
+    const middle = defined(bridge, 'one node is not a victim');
     expect(reached.get(middle)).toEqual(nodes);
     const sides = new Set(victims.map((node) => reached.get(node)?.join()));
     expect(sides.size).toBe(2);
     for (const node of victims) expect(reached.get(node)).toContain(middle);
   },
   'one-way'({ nodes, victims: [victim], reached }) {
-    const node = defined(victim, 'there is one');
+    const node = defined(victim, 'the fault has a victim');
     const others = nodes.filter((other) => other !== node);
     const isMute = reached.get(node)?.length === 1;
     expect(reached.get(node)).toEqual(isMute ? [node] : nodes);
@@ -163,13 +163,15 @@ const PROMISES: Readonly<Record<string, (seen: Seen) => void>> = {
   },
 };
 
-test('every shape of a partition has its promise here', () => {
+test('every partition shape has a connectivity check in this file', () => {
   expect(Object.keys(PROMISES).toSorted()).toEqual(
     partition.shapes.map(({ shape }) => shape).toSorted(),
   );
 });
 
-/** One shape on a cluster whose nodes have connections to some others, and not to the rest. */
+/**
+ * Injects one partition shape into a cluster in which only some node pairs are already connected.
+ */
 async function tryShape(cluster: LocalCluster, shapeName: string, seed: string): Promise<Seen> {
   const { nodes } = cluster;
   const shape = partition.shapes.find((one) => one.shape === shapeName);
@@ -190,7 +192,7 @@ async function tryShape(cluster: LocalCluster, shapeName: string, seed: string):
     await using cut = new AsyncDisposableStack();
     cut.use(await partition.inject(cluster, fault, shapeName, systemClock()));
     during = await Messages.send(cluster, pairs, `${seed}-during`);
-    // Each one arrives or is seen to wait, whichever comes first.
+    // Wait until every message has either arrived or is held by its link.
     await until(async () => {
       const decided = new Set([...(await during.arrived()), ...(await during.held())]);
       expect(decided.size).toBe(pairs.length);
@@ -222,22 +224,22 @@ test.for(
     shapes: partition.shapes.filter(({ nodesMin }) => nodesMin <= count).map(({ shape }) => shape),
   })),
 )(
-  'of $count nodes exactly the connections that each shape promises work, and all after the heal',
+  'each partition shape of $count nodes cuts exactly the expected links, and the heal restores them',
   async ({ count, shapes }) => {
     const cluster = await launch(count);
     for (const shape of shapes) {
-      const promise = defined(PROMISES[shape], `a promise of ${shape}`);
+      const promise = defined(PROMISES[shape], `a connectivity check for ${shape}`);
       promise(await tryShape(cluster, shape, shape));
     }
   },
 );
 
-test('one-way cuts what a node sends with one seed, and what it is sent with another', async () => {
+test('a one-way partition cuts outgoing or incoming traffic, depending on the seed', async () => {
   const cluster = await launch(3);
   const counts = new Set<number | undefined>();
   for (let seed = 1; counts.size < 2; seed++) {
     const { victims, reached } = await tryShape(cluster, 'one-way', `one-way-${seed}`);
-    counts.add(reached.get(defined(victims[0], 'there is one'))?.length);
+    counts.add(reached.get(defined(victims[0], 'the fault has a victim'))?.length);
   }
   expect(counts).toEqual(new Set([1, 3]));
 });

@@ -10,7 +10,7 @@ import { nodeShapes } from './node-shapes.ts';
 
 const PERCENT = { min: 2, max: 10 };
 
-/** The process of every victim had to stand still though it had something to do. */
+/** Evidence that the CPU limit throttled every victim's process. */
 const cpuThrottled: Evidence = {
   name: 'cpu-throttled',
   service: 'slow',
@@ -18,13 +18,13 @@ const cpuThrottled: Evidence = {
     ofEveryVictim(fault, (node) =>
       stoodStillNs(fault, node) > 0
         ? undefined
-        : `${node} to want more of the processor than it was given, but it did not; ${MORE_REQUESTS}`,
+        : `${node} to be throttled, but it stayed below its CPU limit; ${MORE_REQUESTS}`,
     ),
   seen: (fault) =>
     fault.victims.flatMap((node) =>
       lookAt(fault, 'shortage', node, 'in-force') === undefined
         ? []
-        : [`${node} stood still for ${formatDuration(Math.max(0, stoodStillNs(fault, node)))}`],
+        : [`${node} was throttled for ${formatDuration(Math.max(0, stoodStillNs(fault, node)))}`],
     ),
 };
 
@@ -34,13 +34,13 @@ function stoodStillNs(fault: InjectedFault, node: string): number {
 }
 
 /**
- * Leaves nodes a small share of one core. They work a little and then stand still, ten times a second: late for
- * everything, and never gone.
+ * Limits the victims to a small share of one core. They run briefly and are then throttled, ten
+ * times per second, so they are slow but never unreachable.
  */
 export const cpu: Nemesis = {
   kind: 'cpu',
   requires: 'resources',
-  about: 'leaves nodes 2 to 10 % of one core',
+  about: 'limits nodes to 2 to 10 % of one CPU core',
   band: { label: 'cpu', light: '#155e75', dark: '#67e8f9' },
   shapes: nodeShapes({
     evidence: [cpuThrottled],
@@ -57,7 +57,7 @@ export const cpu: Nemesis = {
 };
 
 async function inject(cluster: Cluster, fault: ResolvedFault): Promise<SeenFault> {
-  const resources = defined(cluster.resources, 'a plan with cpu needs control of resources');
+  const resources = defined(cluster.resources, 'the cpu fault requires resource control');
   return resources.limitCpu(victimsIn(cluster, cpu.kind, fault), percentIn(fault.value) / 100);
 }
 

@@ -2,19 +2,22 @@ import type { Evidence, FaultContext, InjectedFault } from '../src/contracts/evi
 import { formatDuration } from '../src/lib/duration.ts';
 import { haveNoClients, isHiddenFromClients, notFelt } from './evidence.ts';
 
-/** Of a cut that lasts so many election timeouts both sides have tried to cross it. */
+/** After this many election timeouts, both sides of a partition must have tried to cross it. */
 const ELECTION_TIMEOUTS_HELD = 2;
 
-/** Of a cut both sides must have been asked, or nobody knows what they would have said. */
+/**
+ * Evidence that clients sent requests to both sides of a partition. Otherwise one side is untested.
+ */
 const bothSides: Evidence = {
   name: 'both-sides',
   missing: (fault) => unaskedSide(fault)?.sentence,
 };
 
 /**
- * An operation sent to a victim failed, timed out, or was held until the heal; none was served by a node on the
- * other side, nothing crossed the cut links, and something waited at them. An answer from elsewhere is no
- * evidence: a healthy follower forwards to its leader.
+ * Evidence that the victims were isolated: an operation sent to a victim failed, timed out or
+ * waited until the heal, no node on the other side served one, and the cut links held traffic
+ * without forwarding any. The mere fact that another node responded proves nothing, since a healthy
+ * follower forwards to its leader.
  */
 export const cutOffSide: Evidence = {
   name: 'cut-off-side',
@@ -22,14 +25,13 @@ export const cutOffSide: Evidence = {
   isOfCut: true,
   implies: [bothSides],
   missing(fault, context) {
-    // Nobody asked the victims: that is said of both sides, and nothing can have been felt there.
+    // No request went to the victims, so none can have been affected. `bothSides` reports that
+    // case.
     if (unaskedSide(fault)?.isOfVictims === true) return missingHold(fault, context, true);
     const { fail, info, leaked = 0, delayed = 0 } = fault.victimOperations;
     if (leaked > 0) {
       return (
-        `no operation to cross the cut, but the cut leaked: ${leaked} that were sent there were ` +
-        'answered by nodes on the other side before the heal: see links in cluster.jsonl, and whether ' +
-        'nodes reach each other by another way than their links'
+        'no operation to cross the cut, but the cut leaked: nodes on the other side served ' + `${leaked} before the heal: see links in cluster.jsonl, and check whether the nodes ` + 'bypass their links'
       );
     }
     const missing = missingHold(fault, context, true);
@@ -42,8 +44,8 @@ export const cutOffSide: Evidence = {
 };
 
 /**
- * Nothing crossed the cut links, and something waited at them: for shapes that leave every node a way to a
- * quorum, so that clients need not feel it.
+ * Evidence that the cut links held traffic without forwarding any. Used for shapes that leave every
+ * node a path to a quorum, where clients need not be affected.
  */
 export const linksCut: Evidence = {
   name: 'links-cut',
@@ -54,9 +56,9 @@ export const linksCut: Evidence = {
 };
 
 /**
- * What the links themselves counted.
+ * Describes the evidence that is missing from the links' byte counters, if any.
  *
- * @param isBothWays - nodes of both sides try to reach each other
+ * @param isBothWays - whether nodes on both sides are expected to send
  */
 function missingHold(
   { links, startedNs, healedNs }: InjectedFault,
@@ -66,21 +68,19 @@ function missingHold(
   if (links === undefined) return undefined;
   if (links.forwardedBytes > 0) {
     return (
-      `nothing to cross the cut links, but the cut leaked: ${links.forwardedBytes} bytes crossed ` +
-      `${links.leaked.join(', ')}: the cluster does not cut what it says it cuts`
+      `nothing to cross the cut links, but the cut leaked: ${links.forwardedBytes} bytes ` + `crossed ${links.leaked.join(', ')}: the cluster failed to cut these links`
     );
   }
   const { heldFromVictimsBytes: from, heldToVictimsBytes: to, heldBytes = from + to } = links;
-  const otherWay = 'nodes reach each other by another way, or are not alive: see their logs';
-  // Of links that a schedule names: with another leader nobody may have anything to send there.
+  const otherWay = 'the nodes bypass their links or are down: see their logs';
+  // Links named by a schedule may be idle if a different node leads in this run.
   if (heldBytes === 0 && !isScheduled) {
-    return `something to wait at the cut links, but they held nothing: ${otherWay}`;
+    return `the cut links to hold traffic, but they held nothing: ${otherWay}`;
   }
   if (healedNs - startedNs < ELECTION_TIMEOUTS_HELD * electionTimeoutNsMax) return undefined;
   if (!isBothWays || (from > 0 && to > 0)) return undefined;
   return (
-    `nodes of both sides to try to reach the other, but the links held ${from} bytes from the ` +
-    `victims and ${to} to them: ${otherWay}`
+    `traffic from both sides of the cut, but the links held ${from} bytes from the victims ` + `and ${to} to them: ${otherWay}`
   );
 }
 
@@ -89,10 +89,9 @@ function unaskedSide(
 ): { readonly isOfVictims: boolean; readonly sentence: string } | undefined {
   const { victims, victimOperations, otherOperations } = fault;
   const change =
-    'use more clients (--concurrency) than nodes, a higher --rate, or leave more time ' +
-    '(--nemesis-interval)';
+    'use more clients (--concurrency) than nodes, a higher --rate or a longer --nemesis-interval';
   const sentence = (side: string): string =>
-    `operations under way on both sides of the cut, but none was sent to ${side}: ${change}`;
+    `operations on both sides of the cut, but none was sent to ${side}: ${change}`;
   const partly = partialSides(fault);
   if (partly !== undefined) {
     const unasked = partly.find(
@@ -110,8 +109,8 @@ function unaskedSide(
 }
 
 /**
- * The sides of a cut whose victims stand on all of them, as those of a bridge; undefined where the
- * victims are one side, or it is not known who was asked.
+ * Returns the sides of a partition that has victims on every side, such as a bridge. Returns
+ * undefined if the victims form one side or if the requested nodes were not recorded.
  */
 function partialSides({ required, value, asked }: InjectedFault): readonly string[][] | undefined {
   if (!required.includes(linksCut.name) || asked === undefined) return undefined;
@@ -123,5 +122,5 @@ function partialSides({ required, value, asked }: InjectedFault): readonly strin
 function seenOfLinks({ links, injectionNs }: InjectedFault): readonly string[] {
   if (links === undefined) return [];
   const within = injectionNs === undefined ? '' : ` within ${formatDuration(injectionNs)}`;
-  return [`${links.links} links cut${within}, ${links.forwardedBytes} bytes through`];
+  return [`${links.links} links cut${within}, ${links.forwardedBytes} bytes leaked`];
 }

@@ -8,12 +8,14 @@ import { victimsIn } from './fault-value.ts';
 import { largestMinority } from './node-shapes.ts';
 
 const SHAPES = [
-  { shape: 'bit-flip', about: 'a byte of what was synced is another one' },
-  { shape: 'missing-file', about: 'a file of the log is not there any more' },
-  { shape: 'snapshot', about: 'a byte of a snapshot is another one' },
+  { shape: 'bit-flip', about: 'one synced byte is corrupted' },
+  { shape: 'missing-file', about: 'a log file is deleted' },
+  { shape: 'snapshot', about: 'one byte of a snapshot is corrupted' },
 ] as const;
 
-/** Every victim was started on damaged data, and refused it or serves. */
+/**
+ * Evidence that every victim restarted on damaged data and either refused to start or is serving.
+ */
 const damageMet: Evidence = {
   name: 'damage-met',
   missing: (fault, { word }) =>
@@ -22,18 +24,16 @@ const damageMet: Evidence = {
       (node) => {
         const look = looksAt(fault, 'damage', node).at(-1);
         if (look === undefined || look.done === null) {
-          return `something to damage in the data of ${node}, but it had written too little`;
+          return `data to damage on ${node}, but it had written too little`;
         }
         if (look.answer === 'silent') {
-          return `${node} to refuse its damaged ${look.file ?? 'data'} or to serve, but it did neither`;
+          return `${node} to reject its damaged ${look.file ?? 'data'} or to serve, but it did neither`;
         }
-        // A word that names the shape wants just that damage.
+        // If `--nemesis` names the shape explicitly, no other kind of damage may replace it.
         const isFree = word !== `${fault.kind}:${fault.shape}`;
         if (look.done === look.wanted || isFree) return undefined;
         return (
-          `damage of the kind ${look.wanted} on ${node}, but there was no such file yet, and it was a ` +
-          `${look.done}; the run can last longer, or the store write such files sooner (raft: --set ` +
-          'raft.snapshotThreshold=500)'
+          `${look.wanted} damage on ${node}, but no such file existed yet, so ${look.done} ` + 'was used; run longer, or make the store write such files sooner (raft: --set ' + 'raft.snapshotThreshold=500)'
         );
       },
       SEE_DISKS,
@@ -43,21 +43,22 @@ const damageMet: Evidence = {
     seenOf(fault, 'damage', ({ file, answer, done }) => {
       if (file === null || answer === 'silent') return undefined;
       const what = `${done === 'missing-file' ? 'missing' : 'damaged'} ${file}`;
-      return `${answer === 'refused' ? 'refused' : 'coped with'} a ${what}`;
+      return `${answer === 'refused' ? 'rejected' : 'tolerated'} a ${what}`;
     }),
 };
 
 /**
- * Damages what some nodes have stored, while they are down, and starts them on it. A node must refuse, or
- * repair what it has from the others; what it must not do is to serve it.
+ * Stops the victims, damages their stored data and restarts them. A node must refuse to start or
+ * repair the data from its peers; it must never serve damaged data.
  *
- * Of a minority only: what a majority has lost is lost, and no store is to blame. The heal undoes the damage
- * where a node refused it. An empty disk instead would have forgotten whom the node had voted for.
+ * Only a minority is hit, since no store can recover data that a majority has lost. If a node
+ * refused to start, the heal undoes the damage. It does not wipe the disk, because the node would
+ * forget its vote.
  */
 export const damage: Nemesis = {
   kind: 'damage',
   requires: 'damage',
-  about: 'damages files of nodes that are down, and starts them: they must refuse or repair',
+  about: 'corrupts the files of stopped nodes, which must then refuse to start or repair them',
   band: { label: 'damage', light: '#57534e', dark: '#d6d3d1' },
   shapes: SHAPES.map(shapeOf),
   inject,
@@ -67,7 +68,7 @@ export const damage: Nemesis = {
 function shapeOf({ shape, about }: (typeof SHAPES)[number]): NemesisShape {
   return {
     shape,
-    about: `${about}: on random nodes that the others can do without`,
+    about: `${about}, on a random minority of nodes`,
     hitsLeader: false,
     nodesMin: 3,
     evidence: [damageMet],
@@ -82,6 +83,6 @@ function shapeOf({ shape, about }: (typeof SHAPES)[number]): NemesisShape {
 }
 
 async function inject(cluster: Cluster, fault: ResolvedFault, shape: string): Promise<DiskFault> {
-  const control = defined(cluster.damage, 'a plan with damage needs a way to do it');
+  const control = defined(cluster.damage, "the damage fault requires access to the nodes' files");
   return control.damage(victimsIn(cluster, damage.kind, fault), shape);
 }

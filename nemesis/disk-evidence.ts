@@ -1,12 +1,12 @@
 import type { DiskLook } from '../src/contracts/cluster.ts';
 import type { InjectedFault } from '../src/contracts/evidence.ts';
 
-/** Where to look for the reason that a disk was not as it should have been. */
-export const SEE_DISKS = 'see disks in cluster.jsonl, and the logs of the nodes';
+/** The hint that ends messages about missing disk evidence. */
+export const SEE_DISKS = 'see disks in cluster.jsonl and the node logs';
 
 type Look<T extends DiskLook['type']> = Extract<DiskLook, { readonly type: T }>;
 
-/** All looks of this type at the disk of a victim. */
+/** Returns the disk observations of one type, optionally for one node only. */
 export function looksAt<T extends DiskLook['type']>(
   { disks = [] }: InjectedFault,
   type: T,
@@ -17,7 +17,7 @@ export function looksAt<T extends DiskLook['type']>(
   );
 }
 
-/** What was seen of the disks, for people; what is the same of several, once. */
+/** Describes the disk observations of one type. Nodes with the same description share a line. */
 export function seenOf<T extends DiskLook['type']>(
   fault: InjectedFault,
   type: T,

@@ -9,31 +9,37 @@ import { ofEveryVictim } from './evidence.ts';
 import { type FaultValue, integerIn, victimsIn } from './fault-value.ts';
 import { nodeShapes } from './node-shapes.ts';
 
-/** Each sync of a write waits for 50 to 200 ms: it hurts, and a store that gathers its writes goes on. */
+/** At this rate each fsync takes 50 to 200 ms, which a store that batches writes can survive. */
 const WRITES_PER_SECOND = { min: 5, max: 20 };
-/** Of a fault that comes from a file. */
+/** The maximum that a schedule file may specify. */
 const WRITES_PER_SECOND_MAX = 10_000;
 
-/** Writes to the disk of every victim were refused, and after the heal they went through. */
+/**
+ * Evidence that test writes to every victim's disk failed during the fault and succeeded after the
+ * heal.
+ */
 const diskRefused: Evidence = {
   name: 'disk-refused',
   missing: (fault) =>
     ofWrites(fault, (node, { error }) =>
       error === null
-        ? `writes to the disk of ${node} to be refused, but they went through`
+        ? `writes to the disk of ${node} to fail, but they succeeded`
         : undefined,
     ),
   isShown: () => true,
   seen: seenOfWrites,
 };
 
-/** Writes to the disk of every victim took as long as the fault says, and went through after the heal. */
+/**
+ * Evidence that test writes to every victim's disk were slow during the fault and succeeded after
+ * the heal.
+ */
 const diskSlowed: Evidence = {
   name: 'disk-slowed',
   missing: (fault) =>
     ofWrites(fault, (node, { error, tookNs }, isHealed) => {
       if (error !== null) {
-        return `writes to the disk of ${node} to take long, but they were refused (${error})`;
+        return `writes to the disk of ${node} to be slow, but they failed (${error})`;
       }
       const leastNs = SECOND / writesPerSecondIn(fault.value);
       return !isHealed || tookNs >= leastNs
@@ -48,9 +54,9 @@ const diskSlowed: Evidence = {
 type Write = ReturnType<typeof looksAt<'write'>>[number];
 
 /**
- * Of every victim a write was tried while the fault was in force, and went through after the heal.
+ * Checks that every victim had a test write during the fault and a successful one after the heal.
  *
- * @param missing - of the first one; `isHealed`: whether a later one went through
+ * @param missing - checks the write during the fault; `isHealed` is whether a later write succeeded
  */
 function ofWrites(
   fault: InjectedFault,
@@ -62,15 +68,15 @@ function ofWrites(
       const writes = looksAt(fault, 'write', node);
       const inForce = writes.find(({ isHealed }) => !isHealed);
       const healed = writes.findLast(({ isHealed }) => isHealed);
-      if (inForce === undefined) return `a write to the disk of ${node} to be tried, but none was`;
+      if (inForce === undefined) return `a test write to the disk of ${node}, but none was attempted`;
       const found = missing(node, inForce, healed?.error === null);
       if (found !== undefined) return found;
       if (healed === undefined) {
-        return `a write to the disk of ${node} after the heal, but none was tried`;
+        return `a test write to the disk of ${node} after the heal, but none was attempted`;
       }
       return healed.error === null
         ? undefined
-        : `writes to the disk of ${node} to go through after the heal, but they were refused (${healed.error})`;
+        : `writes to the disk of ${node} to succeed after the heal, but they failed (${healed.error})`;
     },
     SEE_DISKS,
   );
@@ -92,16 +98,16 @@ const TROUBLES: readonly {
   readonly about: string;
   readonly evidence: Evidence;
 }[] = [
-  { trouble: 'full', about: 'no room is left (ENOSPC)', evidence: diskRefused },
+  { trouble: 'full', about: 'the disk is full (ENOSPC)', evidence: diskRefused },
   {
     trouble: 'read-only',
-    about: 'nothing can be written, as after an error of the device (EROFS)',
+    about: 'the disk is read-only, as after a device error (EROFS)',
     evidence: diskRefused,
   },
-  { trouble: 'slow', about: '5 to 20 writes a second reach it', evidence: diskSlowed },
+  { trouble: 'slow', about: 'the disk accepts 5 to 20 writes per second', evidence: diskSlowed },
 ];
 
-/** Whom it hits, and how that is called behind the trouble. */
+/** Maps each victim selection to the suffix of the shape name. */
 const WHOM: ReadonlyMap<string, string> = new Map([
   ['minority', ''],
   ['leader', '-leader'],
@@ -109,13 +115,14 @@ const WHOM: ReadonlyMap<string, string> = new Map([
 ]);
 
 /**
- * Makes the disks of nodes fail while their processes run. A store that cannot write has to stop, or to
- * refuse; one that is slow must not say more than it has synced. Whoever ended is started again at the heal.
+ * Makes the victims' disks fail while their processes run. A store that cannot write must stop or
+ * reject requests, and a slow one must not acknowledge unsynced data. The heal restarts nodes that
+ * exited.
  */
 export const disk: Nemesis = {
   kind: 'disk',
   requires: 'disks',
-  about: 'disks that are full, can only be read, or are slow',
+  about: 'makes disks full, read-only or slow',
   band: { label: 'disk', light: '#92400e', dark: '#fdba74' },
   shapes: TROUBLES.flatMap(shapesOf),
   inject,
@@ -125,7 +132,7 @@ export const disk: Nemesis = {
 function shapesOf({ trouble, about, evidence }: (typeof TROUBLES)[number]): NemesisShape[] {
   const shapes = nodeShapes({
     evidence: [evidence],
-    // Whether a leader stops for it is its own affair.
+    // A leader with a failing disk may or may not step down.
     deposesLeader: false,
     nodesMin: 1,
     valueOf: (victims, _nodes, random) => valueOf(trouble, victims, random),
@@ -144,14 +151,14 @@ function valueOf(trouble: Trouble, nodes: ResolvedFault['victims'], random: Rand
 }
 
 async function inject(cluster: Cluster, fault: ResolvedFault, shape: string): Promise<DiskFault> {
-  const disks = defined(cluster.disks, 'a plan with disk needs control of disks');
+  const disks = defined(cluster.disks, 'the disk fault requires disk control');
   const trouble = troubleOf(fault, shape);
   return disks.trouble(victimsIn(cluster, disk.kind, fault), trouble);
 }
 
 function troubleOf({ value }: ResolvedFault, shape: string): DiskTrouble {
   const found = TROUBLES.find(({ trouble }) => shape.startsWith(trouble));
-  const { trouble } = defined(found, 'a shape begins with its trouble');
+  const { trouble } = defined(found, 'a disk shape starts with its failure type');
   if (trouble !== 'slow') return { type: trouble };
   return { type: trouble, writesPerSecond: writesPerSecondIn(value) };
 }

@@ -2,23 +2,22 @@ import type { Evidence, InjectedFault } from '../src/contracts/evidence.ts';
 import type { Moment, NodeLook } from '../src/contracts/machine.ts';
 import { withClients } from '../src/lib/roles.ts';
 
-/** What to change where too little happened for a fault to be felt. */
+/** The hint for a fault that had no effect because the load was too low. */
 export const MORE_REQUESTS = 'use a higher --rate or more clients (--concurrency)';
-export const MORE_TIME = 'leave more time (--nemesis-interval)';
+export const MORE_TIME = 'use a longer --nemesis-interval';
 
-/** Another node leads a higher term, and is no victim. */
+/** Evidence that a node other than the victims became leader in a higher term. */
 export const election: Evidence = {
   name: 'election',
   isElection: true,
   missing: (fault) =>
     fault.election === null
-      ? 'another node to lead a higher term before the heal, saw none: see in cluster.jsonl what ' +
-        'the nodes said, and leave more time (--nemesis-interval)'
+      ? 'another node to be elected in a higher term before the heal, but none was: see the ' + 'node statuses in cluster.jsonl, and use a longer --nemesis-interval'
       : undefined,
   isShown: () => true,
 };
 
-/** True when all of these nodes, by default the victims, have roles that clients do not talk to. */
+/** Returns whether all given nodes (by default the victims) have roles that serve no clients. */
 export function haveNoClients(
   { roles, victims }: InjectedFault,
   nodes: readonly string[] = victims,
@@ -26,44 +25,47 @@ export function haveNoClients(
   return roles !== undefined && withClients(nodes, roles).length === 0;
 }
 
-/** True when clients need not notice what happens to the links of the victims. */
+/** Returns whether a fault on the victims' links may be invisible to clients. */
 export function isHiddenFromClients(fault: InjectedFault): boolean {
   return fault.answersAlone === true || haveNoClients(fault);
 }
 
-/** Some requests that were sent to the victims failed or were never answered, if they have clients. */
+/**
+ * Returns whether a request to the victims failed or timed out, or the victims serve no clients.
+ */
 export function wereRefused(fault: InjectedFault): boolean {
   const { fail, info } = fault.victimOperations;
   return fail + info > 0 || haveNoClients(fault);
 }
 
-/** Clients of a victim must have felt it. An answer from elsewhere is what a healthy follower gives. */
+/** Returns the message for a fault that affected none of the operations sent to its victims. */
 export function notFelt(what: string, { victimOperations, victims }: InjectedFault): string {
   const { ok } = victimOperations;
-  const expected = `an operation sent there to ${what}`;
+  const expected = `an operation on the victims to ${what}`;
   return ok === 0
     ? `${expected}, but none was sent: use more clients (--concurrency) than nodes`
-    : `${expected}, but all ${ok} were answered while ${victims.join(', ')} should have been unable ` +
-        'to: the fault was not felt, see the logs of the nodes';
+    : `${expected}, but all ${ok} succeeded although ${victims.join(', ')} should have been ` + 'unavailable: the fault had no effect, see the node logs';
 }
 
-/** Somebody must have had reason to wait for the links of the victims. */
+/**
+ * Returns a message if the victims serve clients but had no operation in flight during the fault.
+ */
 export function unasked(fault: InjectedFault): string | undefined {
   const { ok, fail, info, delayed = 0 } = fault.victimOperations;
   return ok + fail + info + delayed > 0 || haveNoClients(fault)
     ? undefined
-    : 'an operation to be under way there, but none was: use more clients (--concurrency) than nodes';
+    : 'an operation in flight on the victims, but there was none: use more clients (--concurrency) than nodes';
 }
 
 /**
- * What the first victim lacks.
+ * Returns the message for the first victim that lacks evidence.
  *
- * @param see - where to look for the reason
+ * @param see - a hint on where to find the cause
  */
 export function ofEveryVictim(
   { victims }: InjectedFault,
   missing: (node: string) => string | undefined,
-  see: string = 'see seen in cluster.jsonl, and the logs of the nodes',
+  see: string = 'see "seen" in cluster.jsonl and the node logs',
 ): string | undefined {
   const first = victims.map(missing).find((sentence) => sentence !== undefined);
   return first === undefined ? undefined : `${first}: ${see}`;
@@ -71,7 +73,7 @@ export function ofEveryVictim(
 
 type Look<T extends NodeLook['type']> = Extract<NodeLook, { readonly type: T }>;
 
-/** The last look of this type at a victim. */
+/** Returns the last observation of one type for a victim. */
 export function lookAt<T extends NodeLook['type']>(
   { seen = [] }: InjectedFault,
   type: T,

@@ -5,7 +5,7 @@ import { assert, defined } from '../src/lib/assert.ts';
 
 const SEED_MAX = 2 ** 31 - 1;
 
-/** The script ended with 0, both times. Whatever it says is recorded. */
+/** Evidence that the script exited with 0 for both `start` and `heal`. Its output is recorded. */
 const hookOutput: Evidence = {
   name: 'hook-output',
   missing({ hook = [] }) {
@@ -14,23 +14,22 @@ const hookOutput: Evidence = {
     );
     return wanting.length === 0
       ? undefined
-      : `the script to end with 0 for ${wanting.join(' and for ')}, but it did not: see hook in ` +
-          'cluster.jsonl for what it said, and let it end with 0 when all is done';
+      : `the script to exit with 0 for ${wanting.join(' and for ')}, but it did not: see its ` + 'output under hook in cluster.jsonl, and make it exit with 0 on success';
   },
   isShown: () => true,
   seen: ({ hook = [] }) =>
-    hook.map(({ words, code }) => `${words[0]} ended with ${code ?? 'nothing'}`),
+    hook.map(({ words, code }) => `${words[0]} exited with ${code ?? 'no code'}`),
 };
 
 /**
- * Whatever the user's own script breaks: `exec:./cut.sh` calls `./cut.sh start SEED`, and later `./cut.sh
- * heal`. The shape is the script's path, as it was written. Whom it hits is the script's own business, so
- * there are no victims whose operations could show that it bit: its success and its output are the evidence.
+ * Runs a custom fault script: `exec:./cut.sh` calls `./cut.sh start SEED` and later
+ * `./cut.sh heal`. The shape is the script's path as written. Gong does not know which nodes the
+ * script affects, so the exit code and the output are the only evidence.
  */
 export const exec: Nemesis = {
   kind: 'exec',
   requires: 'hooks',
-  about: 'your own script, as in exec:./cut.sh: it is called with "start SEED" and with "heal"',
+  about: 'runs a custom script, as in exec:./cut.sh, with "start SEED" and later with "heal"',
   band: { label: 'script', light: '#7d4f96', dark: '#c9a0dc' },
   shapes: [],
   shapeNamed,
@@ -42,7 +41,7 @@ export const exec: Nemesis = {
 function shapeNamed(script: string): NemesisShape {
   return {
     shape: script,
-    about: 'what the script does',
+    about: 'defined by the script',
     hitsLeader: false,
     nodesMin: 1,
     evidence: [hookOutput],
@@ -59,13 +58,13 @@ async function inject(
   fault: ResolvedFault,
   script: string,
 ): Promise<AsyncDisposable> {
-  const hooks = defined(cluster.hooks, 'a plan with exec needs hooks');
+  const hooks = defined(cluster.hooks, 'the exec fault requires script hooks');
   return hooks.start(script, seedIn(fault));
 }
 
 function seedIn({ value }: ResolvedFault): string {
   const seed =
     typeof value === 'object' && value !== null && 'seed' in value ? value['seed'] : undefined;
-  assert(typeof seed === 'string', 'a fault by script has a seed, as in {"seed":"7"}');
+  assert(typeof seed === 'string', 'an exec fault has a seed, as in {"seed":"7"}');
   return seed;
 }

@@ -4,37 +4,38 @@ import type { ResolvedFault } from '../src/contracts/nemesis.ts';
 import { UserError } from '../src/lib/user-error.ts';
 
 /**
- * What a resolved fault carries, and how it is read back: it may come from a file. Links are told in
- * one of two ways: `{"groups":[["n1"],["n2","n3"]]}` means all links from one group to another, both
- * ways, and says nothing of nodes in no group; `{"links":["n1->n2"]}` names each one.
+ * The parameters of a resolved fault. They may come from a file, so the readers below validate
+ * them. Links have two notations: `{"groups":[["n1"],["n2","n3"]]}` means all links between
+ * different groups in both directions, ignoring nodes in no group; `{"links":["n1->n2"]}` lists
+ * each directed link.
  */
 export type FaultValue = ResolvedFault['value'];
 
 type Groups = readonly (readonly NodeId[])[];
 
 /**
- * The links that a fault acts on; each once, at least one.
+ * Returns the links that a fault affects: at least one, without duplicates.
  *
- * @throws UserError (`usage`, GONG-E131) when the value does not say it, or contradicts itself
+ * @throws UserError (`usage`, GONG-E131) if the value is malformed or inconsistent
  */
 export function linksIn(kind: string, value: FaultValue): readonly Link[] {
   const { groups, links } = isRecord(value) ? value : {};
   const malformed = (why: string): UserError =>
     unreadable('GONG-E131', kind, { value, why, example: '{"groups":[["n1"],["n2","n3"]]}' });
   if ((groups === undefined) === (links === undefined)) {
-    throw malformed('it has to name either "groups" of nodes or "links"');
+    throw malformed('it must have either "groups" of nodes or "links"');
   }
   const found = groups === undefined ? linksNamed(links) : linksBetween(groups);
   if (typeof found === 'string') throw malformed(found);
   return found;
 }
 
-/** `{"links":["n1->n2"]}` */
+/** Returns a fault value of the form `{"links":["n1->n2"]}`. */
 export function namingLinks(links: readonly Link[]): { readonly links: readonly string[] } {
   return { links: links.map(textOf) };
 }
 
-/** Every directed link from one group to another. */
+/** Returns every directed link between two different groups. */
 export function linksAcross(groups: Groups): readonly Link[] {
   return groups.flatMap((group, i) =>
     groups.flatMap((other, j) =>
@@ -43,22 +44,22 @@ export function linksAcross(groups: Groups): readonly Link[] {
   );
 }
 
-/** Each of some nodes by itself, and the rest together: across these are all links of those nodes. */
+/** Returns one group for each node in `alone`, and one group for all other nodes. */
 export function eachAlone(nodes: readonly NodeId[], alone: readonly NodeId[]): Groups {
   const rest = nodes.filter((node) => !alone.includes(node));
   return [...alone.map((node) => [node]), ...(rest.length === 0 ? [] : [rest])];
 }
 
 /**
- * A whole number of nanoseconds.
+ * Reads an integer field in nanoseconds.
  *
- * @throws UserError (`usage`, GONG-E133) when it is absent, no such number, or out of bounds
+ * @throws UserError (`usage`, GONG-E133) if the field is missing, not an integer or out of range
  */
 export function nanosecondsIn(kind: string, value: FaultValue, field: NumberField): number {
   return numberIn(kind, value, { ...field, unit: ' of nanoseconds', usual: 100_000_000 });
 }
 
-/** The same of a number without a unit. */
+/** Like `readNanoseconds`, for a field without a unit. */
 export function integerIn(kind: string, value: FaultValue, field: NumberField): number {
   return numberIn(kind, value, { ...field, unit: '', usual: 10 });
 }
@@ -81,26 +82,26 @@ function numberIn(
   }
   throw unreadable('GONG-E133', kind, {
     value,
-    why: `"${name}" has to be a whole number${unit} from ${min} to ${max}`,
+    why: `"${name}" must be an integer number${unit} from ${min} to ${max}`,
     example: `"${name}":${Math.min(max, Math.max(min, usual))}`,
   });
 }
 
 /**
- * A list of names of nodes, each once, at least one.
+ * Reads a non-empty list of distinct node names.
  *
- * @throws UserError (`usage`, GONG-E134) when it is absent, or something else
+ * @throws UserError (`usage`, GONG-E134) if the field is missing or malformed
  */
 export function nodesIn(kind: string, value: FaultValue, name: string): readonly NodeId[] {
   const field = isRecord(value) ? value[name] : undefined;
   const found = field === undefined ? undefined : nodeList(field);
   if (found !== undefined) return found;
-  const why = `"${name}" has to be a list of nodes, each of them once`;
+  const why = `"${name}" must be a list of distinct nodes`;
   throw unreadable('GONG-E134', kind, { value, why, example: `"${name}":["n3"]` });
 }
 
 /**
- * The same of a list of such lists, at least one.
+ * Reads a non-empty list of node lists.
  *
  * @throws UserError (`usage`, GONG-E134)
  */
@@ -113,33 +114,32 @@ export function nodeListsIn(
   const lists = field !== undefined && isList(field) ? field.map(nodeList) : [];
   const found = lists.filter((list) => list !== undefined);
   if (found.length > 0 && found.length === lists.length) return found;
-  const why = `"${name}" has to be a list of lists of nodes, in each of them each node once`;
+  const why = `"${name}" must be a list of lists of distinct nodes`;
   throw unreadable('GONG-E134', kind, { value, why, example: `"${name}":[["n1","n2","n4"]]` });
 }
 
-/** True when a fault's value has that field. */
 export function hasField(value: FaultValue, name: string): boolean {
   return isRecord(value) && value[name] !== undefined;
 }
 
 /**
- * The nodes to be hit.
+ * Returns the victims of a fault.
  *
- * @throws UserError (`usage`, GONG-E132) when there are none, or one is not of this cluster
+ * @throws UserError (`usage`, GONG-E132) if there are none or one is not in the cluster
  */
 export function victimsIn(
   cluster: Cluster,
   kind: string,
   { victims }: ResolvedFault,
 ): readonly NodeId[] {
-  if (victims.length === 0) throw strange(cluster, kind, 'no victims');
+  if (victims.length === 0) throw unknownNodeError(cluster, kind, 'an empty list of nodes');
   return requireKnown(cluster, kind, victims);
 }
 
 /**
- * The same as `linksIn`, of this cluster.
+ * Like `readLinks`, but also checks that every node is in the cluster.
  *
- * @throws UserError (`usage`, GONG-E131, or GONG-E132 when a node is not of this cluster)
+ * @throws UserError (`usage`, GONG-E131 or GONG-E132)
  */
 export function linksOf(cluster: Cluster, kind: string, value: FaultValue): readonly Link[] {
   const links = linksIn(kind, value);
@@ -151,38 +151,38 @@ export function linksOf(cluster: Cluster, kind: string, value: FaultValue): read
   return links;
 }
 
-/** @throws UserError (`usage`, GONG-E132) when one is not of this cluster */
+/** @throws UserError (`usage`, GONG-E132) if a node is not in the cluster */
 export function requireKnown(
   cluster: Cluster,
   kind: string,
   nodes: readonly NodeId[],
 ): readonly NodeId[] {
   const stranger = nodes.find((node) => !cluster.nodes.includes(node));
-  if (stranger !== undefined) throw strange(cluster, kind, stranger);
+  if (stranger !== undefined) throw unknownNodeError(cluster, kind, stranger);
   return nodes;
 }
 
-/** A sentence when the groups are none. */
+/** Returns the links between the groups, or an error message if the groups are malformed. */
 function linksBetween(groups: FaultValue): readonly Link[] | string {
   const lists = isList(groups) ? groups.map(namesIn) : [];
   const named = lists.filter((list) => list !== undefined);
-  if (named.length === 0 || named.length < lists.length) return '"groups" are lists of nodes';
+  if (named.length === 0 || named.length < lists.length) return '"groups" must contain lists of nodes';
   const twice = named.flat().find((node, i, all) => all.indexOf(node) !== i);
-  if (twice !== undefined) return `${twice} stands in two places`;
+  if (twice !== undefined) return `${twice} is listed twice`;
   const links = linksAcross(named);
-  return links.length === 0 ? 'there are no links within one group' : links;
+  return links.length === 0 ? 'a single group has no links to cut' : links;
 }
 
-/** A sentence when the links are none. */
+/** Returns the listed links, or an error message if the list is malformed. */
 function linksNamed(links: FaultValue | undefined): readonly Link[] | string {
   const texts = links === undefined ? undefined : namesIn(links);
-  if (texts === undefined) return '"links" is a list such as ["n1->n2","n2->n1"]';
+  if (texts === undefined) return '"links" must be a list such as ["n1->n2","n2->n1"]';
   if (texts.length === 0) return '"links" is empty';
   const found = texts.map(linkNamed);
   const strange = texts.find((_, i) => found[i] === undefined);
-  if (strange !== undefined) return `${JSON.stringify(strange)} is no link such as "n1->n2"`;
+  if (strange !== undefined) return `${JSON.stringify(strange)} is not a link such as "n1->n2"`;
   const twice = texts.find((text, i) => texts.indexOf(text) !== i);
-  if (twice !== undefined) return `${twice} stands there twice`;
+  if (twice !== undefined) return `${twice} is listed twice`;
   return found.filter((link) => link !== undefined);
 }
 
@@ -204,7 +204,7 @@ function namesIn(value: FaultValue): readonly NodeId[] | undefined {
   return names.length === value.length ? names : undefined;
 }
 
-/** Undefined when it is none: empty, no list of names, or one of them twice. */
+/** Returns undefined unless the value is a non-empty list of distinct names. */
 function nodeList(value: FaultValue): readonly NodeId[] | undefined {
   const names = namesIn(value);
   return names !== undefined && names.length > 0 && new Set(names).size === names.length
@@ -228,18 +228,18 @@ function unreadable(
   return new UserError({
     kind: 'usage',
     code,
-    what: `a ${kind} fault cannot be ${JSON.stringify(about.value)}`,
+    what: `invalid value for a ${kind} fault: ${JSON.stringify(about.value)}`,
     why: about.why,
-    fix: `correct its value in the schedule, as in ${about.example}`,
+    fix: `correct the value in the schedule, for example ${about.example}`,
   });
 }
 
-function strange(cluster: Cluster, kind: string, what: string): UserError {
+function unknownNodeError(cluster: Cluster, kind: string, what: string): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E132',
-    what: `a ${kind} fault cannot hit ${what}`,
+    what: `a ${kind} fault cannot be applied to ${what}`,
     why: `the nodes of this cluster are ${cluster.nodes.join(', ')}`,
-    fix: 'name its nodes in the schedule, or pass as many --nodes as the schedule was made for',
+    fix: 'name existing nodes in the schedule, or pass the --nodes that the schedule was made for',
   });
 }

@@ -13,7 +13,7 @@ const value = {
 };
 const fault = { victims: [], leader: undefined, value };
 
-/** Links that note when they are cut and healed, in milliseconds. */
+/** Creates fake links that record each cut and heal with its time in milliseconds. */
 function scene(cutsMax = Infinity) {
   const clock = new SimulatedClock();
   const seen: string[] = [];
@@ -38,23 +38,23 @@ function scene(cutsMax = Infinity) {
 test.for([
   { ms: 320, ended: 'while the links are cut' },
   { ms: 280, ended: 'while they are open' },
-])('links are cut and healed in turn, and stay healed when it ends $ended', async ({ ms }) => {
+])('flapping links alternate between cut and healed, and stay healed when the fault ends $ended', async ({ ms }) => {
   const { seen, inForce } = scene();
   await inForce(ms);
   const turns = ['0 cut 4', '100 heal', '150 cut 4', '250 heal'];
   expect(seen).toEqual(ms < 300 ? turns : [...turns, '300 cut 4', '320 heal']);
 });
 
-test('when links cannot be cut a second time, the heal says so', async () => {
+test('the heal of a flap fault throws if a repeated cut failed', async () => {
   await expect(scene(1).inForce(500)).rejects.toThrow('out of reach');
 });
 
 test.for([
-  { heldBytes: 0, forwardedBytes: 9, missing: 'bytes to wait while the links were cut' },
-  { heldBytes: 9, forwardedBytes: 0, missing: 'bytes to cross the links between two cuts' },
+  { heldBytes: 0, forwardedBytes: 9, missing: 'traffic to be held while the links were cut' },
+  { heldBytes: 9, forwardedBytes: 0, missing: 'traffic to cross the links between two cuts' },
   { heldBytes: 9, forwardedBytes: 9, missing: undefined },
 ])(
-  'with $heldBytes bytes held and $forwardedBytes forwarded, what is missing is: $missing',
+  'flap evidence with $heldBytes bytes held and $forwardedBytes forwarded reports as missing: $missing',
   ({ missing, ...links }) => {
     const [evidence] = flap.shapes[0]?.evidence ?? [];
     const record = { links } as unknown as InjectedFault;

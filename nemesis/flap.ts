@@ -7,12 +7,14 @@ import { MILLISECOND, SECOND } from '../src/lib/duration.ts';
 import { eachAlone, type FaultValue, linksIn, linksOf, nanosecondsIn } from './fault-value.ts';
 import { nodeShapes } from './node-shapes.ts';
 
-/** Shorter than an election timeout: nodes lose touch with each other again and again, but never for long. */
+/**
+ * Each interval is shorter than an election timeout, so nodes lose contact often but only briefly.
+ */
 const STRETCH_MS = { min: 50, max: 200 };
-/** The same for a fault that comes from a file. */
+/** The range that a schedule file may specify. */
 const STRETCH_NS = { min: MILLISECOND, max: 60 * SECOND };
 
-/** Something waited at the links while they were cut, and something crossed them in between. */
+/** Evidence that the links held traffic while cut and forwarded traffic between cuts. */
 const linksFlapped: Evidence = {
   name: 'links-flapped',
   service: 'slow',
@@ -20,26 +22,24 @@ const linksFlapped: Evidence = {
     const { heldBytes = 0, forwardedBytes = 0 } = links ?? {};
     if (heldBytes === 0) {
       return (
-        'bytes to wait while the links were cut, but none did: nodes reach each other by another way ' +
-        'than their links, or say nothing to each other: see their logs'
+        'traffic to be held while the links were cut, but there was none: the nodes bypass ' + 'their links or send nothing to each other: see their logs'
       );
     }
     return forwardedBytes > 0
       ? undefined
-      : 'bytes to cross the links between two cuts, but none did: leave more time ' +
-          '(--nemesis-interval), and see in the logs of the nodes whether they connect again';
+      : 'traffic to cross the links between two cuts, but there was none: use a longer ' + '--nemesis-interval, and check in the node logs whether the nodes reconnect';
   },
   seen: ({ links }) =>
     links === undefined
       ? []
-      : [`${links.heldBytes ?? 0} bytes waited, ${links.forwardedBytes} crossed in between`],
+      : [`${links.heldBytes ?? 0} bytes held, ${links.forwardedBytes} forwarded between cuts`],
 };
 
-/** Cuts and heals the links of some nodes several times a second, like a cable with a loose contact. */
+/** Cuts and heals the victims' links several times per second, like a loose cable. */
 export const flap: Nemesis = {
   kind: 'flap',
   requires: 'links',
-  about: 'cuts and heals links between nodes, every 50 to 200 ms anew',
+  about: 'cuts and heals links between nodes every 50 to 200 ms',
   band: { label: 'flapping links', light: '#15803d', dark: '#4ade80' },
   shapes: nodeShapes({
     evidence: [linksFlapped],
@@ -67,7 +67,7 @@ async function inject(
   _shape: string,
   clock: Clock,
 ): Promise<AsyncDisposable> {
-  const control = defined(cluster.links, 'a plan with flap needs control of links');
+  const control = defined(cluster.links, 'the flap fault requires link control');
   const links = linksOf(cluster, flap.kind, value);
   const { cutNs, openNs } = stretchesIn(value);
   const healed = new AbortController();
@@ -81,7 +81,7 @@ async function inject(
     }
   };
   const flapping = goOn(await control.cut(links));
-  // The heal tells of an error: until then nobody waits for it.
+  // The heal rethrows any error. Until then, avoid an unhandled rejection.
   flapping.catch(() => {});
   return {
     async [Symbol.asyncDispose]() {

@@ -20,8 +20,8 @@ import { slow } from './slow.ts';
 import { transfer } from './transfer.ts';
 
 /**
- * Every nemesis by its kind. They are healed in this order: nodes can be started only where disks are whole and
- * there is memory for them, and membership can be changed only where links are whole and nodes run.
+ * All nemeses by kind, in healing order: nodes can restart only when disks and memory are restored,
+ * and membership can change only when links are healed and nodes are running.
  */
 export const nemeses: ReadonlyMap<string, Nemesis> = new Map(
   [partition, disk, power, damage, clock, cpu, memory, kill, pause, slow, reset]
@@ -29,7 +29,7 @@ export const nemeses: ReadonlyMap<string, Nemesis> = new Map(
     .map((nemesis) => [nemesis.kind, nemesis]),
 );
 
-/** All that faults may owe, by the names that stand in cluster.jsonl. */
+/** All kinds of fault evidence, by the names used in cluster.jsonl. */
 export const evidence: ReadonlyMap<string, Evidence> = new Map(
   [...nemeses.values()]
     .flatMap((nemesis) => [...nemesis.shapes, nemesis.shapeNamed?.('') ?? []].flat())

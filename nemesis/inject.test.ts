@@ -13,7 +13,7 @@ import { slow } from './slow.ts';
 const [n1, n2, n3] = [nodeId('n1'), nodeId('n2'), nodeId('n3')];
 const nodes = [n1, n2, n3];
 
-/** A cluster of which only what a test names exists. */
+/** Creates a fake cluster that has only the given capabilities. */
 function clusterWith(parts: object): Cluster {
   const cluster: object = { nodes, ...parts };
   return cluster as Cluster;
@@ -23,7 +23,7 @@ function faultWith(value: unknown, victims: readonly NodeId[] = [n1]): ResolvedF
   return { victims, leader: undefined, value: value as ResolvedFault['value'] };
 }
 
-/** Links that remember what is in force on them. */
+/** Creates fake links that record their active faults. */
 function recordingLinks() {
   const inForce: { what: string; links: readonly Link[]; how: unknown }[] = [];
   const begin = async (what: string, links: readonly Link[], how?: unknown) => {
@@ -40,7 +40,9 @@ function recordingLinks() {
   return { inForce, cluster: clusterWith({ links }) };
 }
 
-/** Nodes that run, are paused or are down; one of them may refuse whatever is done to it. */
+/**
+ * Creates fake processes that are running, paused or down. The `stubborn` node cannot be stopped.
+ */
 function recordingProcesses(stubborn?: NodeId) {
   const state = new Map(nodes.map((node) => [node, 'runs']));
   const becomes = (to: string) => async (node: NodeId) => {
@@ -72,7 +74,7 @@ test.for([
   },
   { nemesis: reset, value: { groups, everyNs: 1_000_000 }, what: 'reset', how: 1_000_000 },
 ])(
-  '$what: through the cluster, on the links that it names, until disposal or healAll',
+  'a $what fault affects its links until it is disposed or healAll is called',
   async ({ nemesis, value, what, how }) => {
     const { inForce, cluster } = recordingLinks();
     const fault = faultWith(value);
@@ -93,7 +95,7 @@ test.for([
 test.for([
   { nemesis: kill, state: 'down' },
   { nemesis: pause, state: 'paused' },
-])('victims are $state until disposal or healAll', async ({ nemesis, state }) => {
+])('victims stay $state until the fault is disposed or healAll is called', async ({ nemesis, state }) => {
   const { states, cluster } = recordingProcesses();
   const fault = faultWith({ nodes: ['n1', 'n2'] }, [n1, n2]);
   {
@@ -108,7 +110,7 @@ test.for([
 });
 
 test.for([{ nemesis: kill }, { nemesis: pause }])(
-  '$nemesis.kind: when one victim cannot be hit the others are healed, and that is said',
+  '$nemesis.kind restores the other victims and throws if one victim cannot be stopped',
   async ({ nemesis }) => {
     for (const stubborn of nodes) {
       const { states, cluster } = recordingProcesses(stubborn);
@@ -120,7 +122,7 @@ test.for([{ nemesis: kill }, { nemesis: pause }])(
   },
 );
 
-test('what a cluster cannot do needs no healing', async () => {
+test("healAll succeeds on a cluster that lacks the fault's capability", async () => {
   for (const nemesis of nemeses.values()) await nemesis.healAll(clusterWith({}));
 });
 
@@ -150,36 +152,36 @@ test.for<{
     nemesis: partition,
     value: { groups: [['n1'], ['n1', 'n2']] },
     code: 'GONG-E131',
-    why: 'n1 stands in two places',
+    why: 'n1 is listed twice',
   },
   { nemesis: partition, value: { links: [] }, code: 'GONG-E131', why: '"links" is empty' },
   { nemesis: partition, value: { links: 'n1->n2' }, code: 'GONG-E131', why: 'a list such as' },
-  { nemesis: partition, value: { links: ['n1-n2'] }, code: 'GONG-E131', why: '"n1-n2" is no link' },
+  { nemesis: partition, value: { links: ['n1-n2'] }, code: 'GONG-E131', why: '"n1-n2"' },
   {
     nemesis: partition,
     value: { links: ['n1->n2', 'n1->n2'] },
     code: 'GONG-E131',
-    why: 'n1->n2 stands there twice',
+    why: 'n1->n2 is listed twice',
   },
   {
     nemesis: partition,
     value: { groups: [['n1'], ['n9']] },
     code: 'GONG-E132',
-    why: 'the nodes of this cluster are n1, n2, n3',
+    why: 'n1, n2, n3',
   },
   { nemesis: slow, value: { groups }, code: 'GONG-E133', why: '"delayNs"' },
   {
     nemesis: slow,
     value: { groups, delayNs: 10, jitterNs: 6 },
     code: 'GONG-E133',
-    why: '"jitterNs" has to be a whole number of nanoseconds from 0 to 5',
+    why: 'from 0 to 5',
   },
   { nemesis: reset, value: { groups, everyNs: '1s' }, code: 'GONG-E133', why: '"everyNs"' },
   { nemesis: reset, value: { everyNs: 1e9 }, code: 'GONG-E131', why: 'either "groups"' },
   { nemesis: kill, value: null, victims: [], code: 'GONG-E132', why: 'n1, n2, n3' },
   { nemesis: pause, value: null, victims: [nodeId('n4')], code: 'GONG-E132', why: 'n1, n2, n3' },
 ])(
-  'a $nemesis.kind of $value on $victims is refused with $code, and nothing happens',
+  'a $nemesis.kind fault with value $value on $victims fails with $code and has no effect',
   async ({ nemesis, value, victims, code, why }) => {
     const { inForce, cluster } = recordingLinks();
     const { states, cluster: other } = recordingProcesses();

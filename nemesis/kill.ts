@@ -8,7 +8,9 @@ import { notFelt, wereRefused } from './evidence.ts';
 import { victimsIn } from './fault-value.ts';
 import { nodeShapes } from './node-shapes.ts';
 
-/** Every victim has another process after the heal, and its clients saw requests fail. */
+/**
+ * Evidence that every victim has a new process after the heal and that its clients saw failures.
+ */
 export const newProcess: Evidence = {
   name: 'new-process',
   service: 'gone',
@@ -21,22 +23,22 @@ export const newProcess: Evidence = {
       const pids = same.map(
         (one) => `${one.node} had pid ${one.pidBefore ?? 'none'}, then ${one.pidAfter ?? 'none'}`,
       );
-      return `a new process, saw that ${pids.join('; ')}: see the logs of the nodes`;
+      return `a new process, but ${pids.join('; ')}: see the node logs`;
     }
     return wereRefused(fault) ? undefined : notFelt('fail or time out', fault);
   },
-  // The new process comes with the heal.
+  // The new process appears only after the heal, so the heal must not wait for it.
   isShown: wereRefused,
 };
 
 /**
- * Kills nodes' processes (SIGKILL), all at once, and heals by starting them again with the same data.
- * The page cache survives: this tests recovery and election, and says nothing about fsync.
+ * Kills the victims' processes at the same time (SIGKILL). The heal restarts them with the same
+ * data. The page cache survives, so this tests recovery and election but not fsync.
  */
 export const kill: Nemesis = {
   kind: 'kill',
   requires: 'processes',
-  about: 'ends processes (SIGKILL), and starts them again with the same data',
+  about: 'kills processes (SIGKILL) and restarts them with the same data',
   band: { label: 'kill', light: '#b91c1c', dark: '#f87171' },
   shapes: nodeShapes({
     evidence: [newProcess],
@@ -53,7 +55,7 @@ export const kill: Nemesis = {
 async function inject(cluster: Cluster, fault: ResolvedFault): Promise<AsyncDisposable> {
   const processes = control(cluster);
   const victims = victimsIn(cluster, kill.kind, fault);
-  // Whatever was killed before something threw is started again.
+  // If a kill throws, restart the nodes that were already killed.
   await using killed = new AsyncDisposableStack();
   killed.defer(() => startAgain(cluster, victims));
   await allEnded(victims.map((victim) => processes.kill(victim)));
@@ -67,5 +69,5 @@ async function startAgain(cluster: Cluster, nodes: readonly NodeId[]): Promise<v
 }
 
 function control(cluster: Cluster) {
-  return defined(cluster.processes, 'a plan with kill needs control of processes');
+  return defined(cluster.processes, 'the kill fault requires process control');
 }

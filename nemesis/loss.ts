@@ -6,28 +6,30 @@ import { MORE_REQUESTS, unasked } from './evidence.ts';
 import { eachAlone, type FaultValue, integerIn, linksIn, linksOf } from './fault-value.ts';
 import { nodeShapes } from './node-shapes.ts';
 
-/** More than a quarter is rather a cut: TCP doubles its patience with every packet that is lost again. */
+/**
+ * Loss above 25 % acts like a partition, because TCP doubles its timeout on every repeated loss.
+ */
 const PERCENT = { min: 5, max: 25 };
 
-/** Packets were lost on the links, while an operation was under way at a victim. */
+/** Evidence that the links dropped packets while a victim had an operation in flight. */
 const packetsLost: Evidence = {
   name: 'packets-lost',
   service: 'slow',
   missing: (fault) =>
     (fault.links?.lostPackets ?? 0) > 0
       ? unasked(fault)
-      : `packets to be lost on its links, but none were: ${MORE_REQUESTS}, or leave more time (--nemesis-interval)`,
+      : `packets to be lost on its links, but none were: ${MORE_REQUESTS}, or a longer --nemesis-interval`,
   seen: ({ links }) => (links === undefined ? [] : [`${links.lostPackets ?? 0} packets lost`]),
 };
 
 /**
- * Loses packets between some nodes and the others. TCP sends them again, so that nothing is missing and
- * everything may be late, by more with each loss: a leader is doubted that is only hard to hear.
+ * Drops packets on the victims' links. TCP retransmits them, so messages arrive late rather than
+ * never, and followers may suspect a healthy leader.
  */
 export const loss: Nemesis = {
   kind: 'loss',
   requires: 'loss',
-  about: 'loses 5 to 25 % of the packets that nodes send to others and are sent by them',
+  about: 'drops 5 to 25 % of the packets between nodes',
   band: { label: 'loss', light: '#0369a1', dark: '#7dd3fc' },
   shapes: nodeShapes({
     evidence: [packetsLost],
@@ -49,9 +51,9 @@ export const loss: Nemesis = {
 };
 
 async function inject(cluster: Cluster, { value }: ResolvedFault): Promise<AsyncDisposable> {
-  const links = defined(cluster.links, 'a plan with loss needs control of links');
+  const links = defined(cluster.links, 'the loss fault requires link control');
   const fault = await links.lose?.(linksOf(cluster, loss.kind, value), percentIn(value) / 100);
-  return defined(fault, 'a plan with loss needs links that can lose packets');
+  return defined(fault, 'the loss fault requires links that can drop packets');
 }
 
 function percentIn(value: FaultValue): number {

@@ -16,10 +16,10 @@ import { namesOf, notDone, SEE_NODES, seenOf, told } from './steering-evidence.t
 
 type Voters = readonly NodeId[];
 
-/** How many change their places at once, at most: more would be another cluster. */
+/** The most voters that one change replaces. Replacing more would amount to a different cluster. */
 const SEVERAL_MAX = 2;
 
-/** The members became those that were asked for and stayed so, and whoever was added takes part. */
+/** Evidence that the requested voters took effect and stayed, and that added nodes caught up. */
 const membersChanged: Evidence = {
   name: 'members-changed',
   service: 'kept',
@@ -30,21 +30,20 @@ const membersChanged: Evidence = {
       return `the members to become ${asked}, but ${told(undone)}: ${SEE_NODES}`;
     }
     if (members === undefined) {
-      return `the members to be changed, but nobody was asked for it: ${SEE_NODES}`;
+      return `a membership change, but none was requested: ${SEE_NODES}`;
     }
     const { before, asked, after, joined, committed } = members;
     if (after === null || !areSame(after, asked)) {
       const now =
-        after === null ? 'no leader told of members at rest' : `${after.join(', ')} voted`;
+        after === null ? 'no leader reported a stable configuration' : `the voters were ${after.join(', ')}`;
       return (
-        `${asked.join(', ')} to vote as long as it was in force, but at its end ${now}: ` +
-        `the change was answered as done and was not, or somebody else made another one; ${SEE_NODES}`
+        `the voters to stay ${asked.join(', ')} during the fault, but at its end ${now}: the ` + `change was acknowledged but not applied, or another change followed; ${SEE_NODES}`
       );
     }
-    // What a schedule asks for again may have been so before.
+    // A replayed schedule may request the configuration that is already in effect.
     const isChanged = requests.some(({ asked: one }) => !areSame(before, namesOf(one)));
     if (!isChanged && !isScheduled) {
-      return `the members to change, but ${before.join(', ')} voted before it as well: ${SEE_NODES}`;
+      return `the members to change, but the voters were already ${before.join(', ')}: ${SEE_NODES}`;
     }
     const behind = joined.filter(
       ({ lastApplied }) => committed !== null && lastApplied !== null && lastApplied < committed,
@@ -52,8 +51,7 @@ const membersChanged: Evidence = {
     if (behind.length === 0) return undefined;
     const states = behind.map(({ node, lastApplied }) => `${node} had applied ${lastApplied}`);
     return (
-      `those that were added to apply ${committed}, which was committed when the change was complete, ` +
-      `but ${states.join(', ')}: ${MORE_TIME}, and see in their logs whether they are sent the log`
+      `the added nodes to apply index ${committed}, which was committed when the change ` + `completed, but ${states.join(', ')}: ${MORE_TIME}, and check in their logs whether ` + 'they receive entries'
     );
   },
   seen: ({ requests = [] }) => requests.map((request) => seenOf(request, 'vote', 'voted')),
@@ -62,7 +60,7 @@ const membersChanged: Evidence = {
 const SHAPES: readonly NemesisShape[] = [
   {
     shape: 'add',
-    about: 'a node that has no vote is added',
+    about: 'adds a spare node as a voter',
     hitsLeader: false,
     nodesMin: 1,
     sparesMin: 1,
@@ -75,7 +73,7 @@ const SHAPES: readonly NemesisShape[] = [
   },
   {
     shape: 'remove',
-    about: 'a random voter is removed; it goes on running',
+    about: 'removes a random voter, which keeps running',
     hitsLeader: false,
     nodesMin: 2,
     evidence: [membersChanged],
@@ -86,7 +84,7 @@ const SHAPES: readonly NemesisShape[] = [
   },
   {
     shape: 'remove-leader',
-    about: 'the leader is removed: it steps down when the change is complete',
+    about: 'removes the leader, which steps down when the change completes',
     hitsLeader: true,
     nodesMin: 2,
     evidence: [membersChanged, election],
@@ -98,7 +96,7 @@ const SHAPES: readonly NemesisShape[] = [
   },
   {
     shape: 'replace',
-    about: 'a random voter is removed and another node added, at once',
+    about: 'replaces a random voter with a spare node in one change',
     hitsLeader: false,
     nodesMin: 1,
     sparesMin: 1,
@@ -111,7 +109,7 @@ const SHAPES: readonly NemesisShape[] = [
   {
     shape: 'several',
     about:
-      'two are replaced at once; or as many as can be done without are removed, then all added',
+      'replaces two voters at once, or removes a minority and then adds all nodes',
     hitsLeader: false,
     nodesMin: 2,
     sparesMin: 2,
@@ -129,17 +127,17 @@ const SHAPES: readonly NemesisShape[] = [
 ];
 
 /**
- * Changes who the members are while clients run: a change goes through the store's own interface, and
- * nothing is broken. A removed node goes on running, with its data: it must not disturb, and may be added
- * again. With an empty disk it may not, since it would have forgotten whom it voted for.
+ * Changes the membership through the store's admin API while clients run. A removed node keeps
+ * running with its data: it must not disrupt the cluster and may be added again. It could not
+ * rejoin with an empty disk, because it would have forgotten its vote.
  *
- * A change stays when the fault is over, so that others meet it; only a cluster that became smaller than it
- * was in the beginning gets back whom it lost. At the end of a run it is again what it was.
+ * A change persists after the fault so that later faults run against it, unless the cluster became
+ * smaller than its initial size. The end of a run restores the initial configuration.
  */
 export const membership: Nemesis = {
   kind: 'membership',
   requires: 'membership',
-  about: 'adds, removes and replaces members while clients run; a removed node goes on running',
+  about: 'adds, removes and replaces members under load; a removed node keeps running',
   band: { label: 'membership', light: '#4d7c0f', dark: '#a3e635' },
   shapes: SHAPES,
   inject,
@@ -148,21 +146,21 @@ export const membership: Nemesis = {
     if (control === undefined) return;
     const { outcome } = await control.change(control.first);
     if (outcome.type === 'done') return;
-    throw new Error(`the first configuration was not restored: ${outcome.error}`);
+    throw new Error(`the initial configuration was not restored: ${outcome.error}`);
   },
   check: ({ value }) => void changesIn(value),
   named: ({ value }) => namedIn(value),
 };
 
 async function inject(cluster: Cluster, fault: ResolvedFault): Promise<Steered> {
-  const control = defined(cluster.membership, 'a plan with membership needs control of it');
+  const control = defined(cluster.membership, 'the membership fault requires membership control');
   const { changes, heal } = changesIn(fault.value);
   requireKnown(cluster, membership.kind, namedIn(fault.value));
   const requests: AdminRequest[] = [];
   for (const voters of changes) {
     const request = await control.change(voters);
     requests.push(request);
-    // The next one would begin where the cluster is not.
+    // The next change assumes that this one succeeded.
     if (request.outcome.type !== 'done') break;
   }
   return {
@@ -174,8 +172,8 @@ async function inject(cluster: Cluster, fault: ResolvedFault): Promise<Steered> 
 }
 
 /**
- * `{"changes":[["n1","n2","n4"]]}`: who is to vote, one change after the other; with `"heal"` again when
- * the fault is over.
+ * Reads `{"changes":[["n1","n2","n4"]]}`, the successive sets of voters. The optional `"heal"`
+ * field gives the voters to restore when the fault ends.
  *
  * @throws UserError (`usage`, GONG-E134)
  */
@@ -195,23 +193,23 @@ function namedIn(value: FaultValue): readonly NodeId[] {
   return [...new Set([...changes.flat(), ...heal])];
 }
 
-/** Who votes now; where fewer than so many do not, who did in the beginning. */
+/** Returns the current voters, or the initial voters if fewer than `count` nodes are spare. */
 function withOutsiders({ nodes, voters, first = voters }: ClusterView, count: number): Voters {
   const outside = nodes.length - voters.length;
   return outside >= count ? voters : first;
 }
 
-/** So many leave and as many join, or as many as there are. */
+/** Replaces up to `countMax` voters with spare nodes. */
 function exchanged(nodes: Voters, from: Voters, countMax: number, random: Random): Voters {
   const joining = random.shuffle(without(nodes, from)).slice(0, Math.min(countMax, from.length));
   const leaving = random.shuffle(from).slice(0, joining.length);
   return [...without(from, leaving), ...joining];
 }
 
-/** @param steps - a first one that changes nothing is left out */
+/** @param steps - the successive sets of voters; steps that change nothing are dropped */
 function changing(view: ClusterView, steps: readonly Voters[]): ResolvedFault {
   const { nodes, voters, first = voters } = view;
-  // In the order of the nodes' names, so that two faults that do the same look the same.
+  // Sort by node order so that equivalent faults have equal values.
   const inOrder = (some: Voters): Voters => nodes.filter((node) => some.includes(node));
   const all = [voters, ...steps.map(inOrder)];
   const changes = all.slice(1).filter((step, i) => !areSame(step, all[i] ?? []));

@@ -8,17 +8,19 @@ import { type FaultValue, integerIn, victimsIn } from './fault-value.ts';
 import { nodeShapes } from './node-shapes.ts';
 
 const KIB = 1024;
-/** What a busy node wants more of within seconds. */
+/** A busy node exceeds this much spare memory within seconds. */
 const SPARE_KIB = { min: 512, max: 1024 };
-/** Of a fault that comes from a file. */
+/** The maximum that a schedule file may specify. */
 const SPARE_BYTES_MAX = 2 ** 40;
 
-/** The kernel gives out memory in portions: what is left of the last one is never asked for. */
+/**
+ * The kernel charges memory in batches of this size, so a smaller remainder counts as exhausted.
+ */
 const MEMORY_PORTION_BYTES = 2 ** 18;
 
 /**
- * A victim wanted more memory than it was given: where too many are killed for it, the others have nothing left
- * to do. And every victim runs once the fault has healed.
+ * Evidence that at least one victim hit its memory limit and that every victim runs after the heal.
+ * One is enough, because the other nodes become idle once too many are OOM-killed.
  */
 const memoryShort: Evidence = {
   name: 'memory-short',
@@ -33,20 +35,20 @@ const memoryShort: Evidence = {
     );
     if (!isShort) {
       const who = victims.length === 1 ? victims.join('') : `one of ${victims.join(', ')}`;
-      return `${who} to want more memory than it was given, but none did: ${MORE_REQUESTS}`;
+      return `${who} to reach its memory limit, but none did: ${MORE_REQUESTS}`;
     }
     return ofEveryVictim(fault, (node) => {
       const isOver = lookAt(fault, 'shortage', node, 'healed') !== undefined;
       const isDown = processes.some((one) => one.node === node && one.pidAfter === null);
-      return isOver && isDown ? `${node} to run again after the heal, but it does not` : undefined;
+      return isOver && isDown ? `${node} to be running after the heal, but it is down` : undefined;
     });
   },
   seen: ({ seen = [], victims }) =>
     victims.flatMap((node) => {
       const looks = seen.filter((look) => look.type === 'shortage' && look.node === node);
-      // Right before the heal nobody may have known it yet.
+      // The kill may be detected only after the heal, so check all observations.
       if (looks.some((look) => look.type === 'shortage' && look.isKilled)) {
-        return [`${node} was killed for memory`];
+        return [`${node} was OOM-killed`];
       }
       const inForce = looks.findLast(
         (look) => look.type === 'shortage' && look.moment === 'in-force',
@@ -57,14 +59,14 @@ const memoryShort: Evidence = {
 };
 
 /**
- * Leaves nodes hardly more memory than they need at that moment: the system takes from them what it can read
- * again, and kills who still wants more. Whoever was killed is started again at the heal.
+ * Limits the victims to slightly more memory than they currently use. The kernel reclaims their
+ * page cache and OOM-kills a node that needs more. The heal restarts killed nodes.
  */
 export const memory: Nemesis = {
   kind: 'memory',
   requires: 'resources',
   about:
-    'leaves nodes 0.5 to 1 MiB more memory than they need, and has them killed for wanting more',
+    'limits nodes to 0.5 to 1 MiB above their current memory use, which may OOM-kill them',
   band: { label: 'memory', light: '#86198f', dark: '#f0abfc' },
   shapes: nodeShapes({
     evidence: [memoryShort],
@@ -81,7 +83,7 @@ export const memory: Nemesis = {
 };
 
 async function inject(cluster: Cluster, fault: ResolvedFault): Promise<SeenFault> {
-  const resources = defined(cluster.resources, 'a plan with memory needs control of resources');
+  const resources = defined(cluster.resources, 'the memory fault requires resource control');
   return resources.limitMemory(victimsIn(cluster, memory.kind, fault), spareIn(fault.value));
 }
 

@@ -23,17 +23,17 @@ const every = [...nemeses.values()].flatMap((nemesis) =>
 );
 const steers = ({ requires }: Nemesis): boolean =>
   requires === 'membership' || requires === 'leadership';
-/** `leader`, `leader-minority`, `full-leader`. */
+/** Matches shapes such as `leader`, `leader-minority` and `full-leader`. */
 const isAboutLeader = ({ shape }: NemesisShape): boolean =>
   /^leader|^(full|slow|read-only)-leader$/.test(shape);
-/** Those that break something; what the cluster itself is asked for has tests of its own. */
+/** The shapes of all faults except admin operations, which have their own tests. */
 const all = every.filter(({ nemesis }) => !steers(nemesis));
 
 interface Situation {
   readonly nemesis: Nemesis;
   readonly shape: NemesisShape;
   readonly view: ClusterView;
-  /** Those that vote. */
+  /** The voters. */
   readonly nodes: readonly NodeId[];
   readonly leader: NodeId;
   readonly seed: string;
@@ -41,8 +41,8 @@ interface Situation {
 }
 
 /**
- * A cluster of up to 9 voters that a shape makes sense for, a leader among them, up to 3 nodes without a
- * vote, and a seed.
+ * Generates a cluster that suits a shape: up to 9 voters including a leader, up to 3 spare nodes,
+ * and a seed.
  */
 function situations(isMeant: (nemesis: Nemesis, shape: NemesisShape) => boolean) {
   const meant = every.filter(({ nemesis, shape }) => isMeant(nemesis, shape));
@@ -62,7 +62,7 @@ function situations(isMeant: (nemesis: Nemesis, shape: NemesisShape) => boolean)
       const everybody = named(count + spares);
       const first = everybody.slice(0, count);
       const nodes = isFirst ? first : everybody.slice(spares);
-      const leads = defined(nodes[leader % count], 'one of them');
+      const leads = defined(nodes[leader % count], 'the leader is a voter');
       const view = { nodes: everybody, voters: nodes, first, leader: leads };
       const fault = which.shape.resolve(view, makeRandom(seed));
       const known = defined(fault, 'a leader is known');
@@ -79,7 +79,7 @@ function seenBy(node: NodeId, { nodes, fault }: Situation): readonly NodeId[] {
   return nodes.filter((to) => !cut.some((link) => link.from === node && link.to === to));
 }
 
-test('victims are some of the nodes, in their order; the leader is named where it was chosen', () => {
+test('victims are listed in node order, and only leader shapes record the leader', () => {
   const some = situations(() => true);
   fc.assert(
     fc.property(some, ({ view, leader, shape, fault }) => {
@@ -92,7 +92,7 @@ test('victims are some of the nodes, in their order; the leader is named where i
   );
 });
 
-test('the same seed chooses the same victims, and all of it survives a file', () => {
+test('the same seed chooses the same victims, and a resolved fault survives a JSON round trip', () => {
   const some = situations(() => true);
   fc.assert(
     fc.property(some, ({ nemesis, shape, view, seed, fault }) => {
@@ -105,7 +105,7 @@ test('the same seed chooses the same victims, and all of it survives a file', ()
   );
 });
 
-test('exactly the shapes that are about the leader wait for one to be known', () => {
+test('only shapes that depend on the leader stay unresolved while no leader is known', () => {
   const view = { nodes: named(7), voters: named(5), leader: undefined };
   for (const { shape } of all) {
     const isUnresolved = (hasLeader?: boolean): boolean =>
@@ -114,12 +114,12 @@ test('exactly the shapes that are about the leader wait for one to be known', ()
     const isAbout = isAboutLeader(shape) || shape.shape === 'follower';
     expect(isUnresolved()).toBe(isAbout);
     expect(isUnresolved(false)).toBe(isAbout);
-    // It must not stand in the middle: over it nobody would send anything to the other side.
+    // The leader must not be the bridge node, or no traffic would try to cross the cut.
     expect(isUnresolved(true)).toBe(isAbout || shape.shape === 'bridge');
   }
 });
 
-test('the shape follower hits one voter, and never the leader', () => {
+test('the follower shape hits one voter and never the leader', () => {
   const some = situations((_, { shape }) => shape === 'follower');
   fc.assert(
     fc.property(some, ({ nodes, leader, fault }) => {
@@ -129,19 +129,19 @@ test('the shape follower hits one voter, and never the leader', () => {
   );
 });
 
-test('an election is required exactly where a leader loses its office, and can be held', () => {
+test('a shape requires election evidence exactly when it deposes the leader and leaves a quorum', () => {
   for (const { nemesis, shape } of every) {
     const needsElection = shape.evidence.some(({ isElection }) => isElection === true);
     expect(needsElection).toBe(shape.hitsLeader);
     const deposes = ['kill', 'power', 'pause', 'partition'].includes(nemesis.kind);
     const isRemoved = nemesis.kind === 'membership' && shape.shape === 'remove-leader';
     expect(needsElection).toBe((deposes && shape.shape.startsWith('leader')) || isRemoved);
-    // Of two voters the one that is left is no quorum, unless the other has lost its vote.
+    // With two voters, the remaining node is no quorum unless the other was removed.
     expect(shape.nodesMin).toBeGreaterThanOrEqual(needsElection ? (isRemoved ? 2 : 3) : 1);
   }
 });
 
-test('disks fail, and data is damaged, of nodes that the others can do without, unless it is of all', () => {
+test('disk and damage faults hit at most a minority, except for the -all shapes', () => {
   const some = situations(({ kind }) => kind === 'disk' || kind === 'damage');
   fc.assert(
     fc.property(some, ({ shape, nodes, fault }) => {
@@ -153,7 +153,7 @@ test('disks fail, and data is damaged, of nodes that the others can do without, 
   );
 });
 
-test('what simply happens to nodes hits as many as its shape says', () => {
+test('node faults hit the number of voters that their shape specifies', () => {
   const others = ['partition', 'disk', 'damage', 'rolling'];
   const some = situations((nemesis) => !others.includes(nemesis.kind) && !steers(nemesis));
   fc.assert(
@@ -172,7 +172,7 @@ test('what simply happens to nodes hits as many as its shape says', () => {
   );
 });
 
-test('slow, reset, loss and bandwidth act on exactly the links that a victim is an end of', () => {
+test('slow, reset, loss and bandwidth faults affect exactly the links to and from their victims', () => {
   const kinds = ['slow', 'reset', 'loss', 'bandwidth'];
   const some = situations(({ kind }) => kinds.includes(kind));
   fc.assert(
@@ -182,13 +182,13 @@ test('slow, reset, loss and bandwidth act on exactly the links that a victim is 
           .filter((to) => to !== from && [from, to].some((node) => fault.victims.includes(node)))
           .map((to) => `${from}->${to}`),
       );
-      const links = defined(nemesis.links?.(fault), 'they act on links');
+      const links = defined(nemesis.links?.(fault), 'these faults affect links');
       expect(links.map(({ from, to }) => `${from}->${to}`).toSorted()).toEqual(touched.toSorted());
     }),
   );
 });
 
-test('a delay is 50 to 200 ms, and its jitter at most half of that', () => {
+test('a slow fault delays by 50 to 200 ms with a jitter of at most half the delay', () => {
   const some = situations(({ kind }) => kind === 'slow');
   fc.assert(
     fc.property(some, ({ fault }) => {
@@ -215,18 +215,18 @@ test('clocks jump by 10 s to 30 days, forward or back', () => {
   expect(signs).toEqual(new Set([1, -1]));
 });
 
-test('a rolling restart hits every voter once, in an order of the seed', () => {
+test('a rolling restart hits every voter exactly once', () => {
   const some = situations(({ kind }) => kind === 'rolling');
   fc.assert(
     fc.property(some, ({ nemesis, fault, nodes }) => {
-      const order = defined(nemesis.named?.(fault), 'it names them');
+      const order = defined(nemesis.named?.(fault), 'a rolling restart has an order');
       expect(order.toSorted()).toEqual(nodes.toSorted());
       expect(fault.victims).toEqual(nodes);
     }),
   );
 });
 
-test('resets come every 200 to 500 ms', () => {
+test('a reset fault resets connections every 200 to 500 ms', () => {
   const some = situations(({ kind }) => kind === 'reset');
   fc.assert(
     fc.property(some, ({ fault }) => {
@@ -237,7 +237,7 @@ test('resets come every 200 to 500 ms', () => {
   );
 });
 
-test('every partition but one-way cuts both directions, and every one cuts something', () => {
+test('every partition cuts at least one link, and all but one-way cut both directions', () => {
   const some = situations(({ kind }) => kind === 'partition');
   fc.assert(
     fc.property(some, ({ shape, fault }) => {
@@ -251,7 +251,7 @@ test('every partition but one-way cuts both directions, and every one cuts somet
   );
 });
 
-test('one, minority and leader: each victim sees itself alone, the others see each other', () => {
+test('the one, minority and leader partitions isolate each victim and leave the rest connected', () => {
   fc.assert(
     fc.property(partitions('one', 'minority', 'leader'), (situation) => {
       const { nodes, shape, fault } = situation;
@@ -265,7 +265,7 @@ test('one, minority and leader: each victim sees itself alone, the others see ea
   );
 });
 
-test('halves and leader-minority: two sides, as even as they can be with a quorum on one', () => {
+test('the halves and leader-minority partitions form two sides, one with exactly a quorum', () => {
   fc.assert(
     fc.property(partitions('halves', 'leader-minority'), (situation) => {
       const { nodes, fault } = situation;
@@ -279,7 +279,7 @@ test('halves and leader-minority: two sides, as even as they can be with a quoru
   );
 });
 
-test('who is cut off reaches the others over no node that has no vote either', () => {
+test('a partition also cuts its victims off from non-voting nodes', () => {
   const cutting = partitions('one', 'minority', 'majority', 'halves', 'leader', 'leader-minority');
   fc.assert(
     fc.property(cutting, ({ view: { nodes }, fault: { victims, value } }) => {
@@ -294,7 +294,7 @@ test('who is cut off reaches the others over no node that has no vote either', (
   );
 });
 
-test('majority: a majority sees itself alone, and nobody sees a quorum', () => {
+test('the majority partition isolates a majority, so that no node reaches a quorum', () => {
   fc.assert(
     fc.property(partitions('majority'), (situation) => {
       const { nodes, fault } = situation;
@@ -307,7 +307,7 @@ test('majority: a majority sees itself alone, and nobody sees a quorum', () => {
   );
 });
 
-test('ring: each node sees a majority but not all, and no two nodes see the same', () => {
+test('in a ring partition each node reaches a different majority, and none reaches all nodes', () => {
   fc.assert(
     fc.property(partitions('ring'), (situation) => {
       const { nodes, fault } = situation;
@@ -316,7 +316,7 @@ test('ring: each node sees a majority but not all, and no two nodes see the same
       for (const some of seen) {
         expect(some.length).toBeGreaterThanOrEqual(quorum(nodes.length));
         expect(some.length).toBeLessThan(nodes.length);
-        // One neighbour more on each side than needed would be a weaker cut than it could be.
+        // Each node keeps the fewest neighbours that still form a majority.
         expect(some.length - 2).toBeLessThan(quorum(nodes.length));
       }
       expect(new Set(seen.map((some) => some.join())).size).toBe(nodes.length);
@@ -324,13 +324,13 @@ test('ring: each node sees a majority but not all, and no two nodes see the same
   );
 });
 
-test('bridge: two sides of like size see nothing of each other, and one node sees all', () => {
+test('a bridge partition separates two balanced sides, and one node reaches both', () => {
   fc.assert(
     fc.property(partitions('bridge'), (situation) => {
       const { nodes, fault } = situation;
       const [bridge, ...others] = nodes.filter((node) => !fault.victims.includes(node));
       expect(others).toEqual([]);
-      expect(seenBy(defined(bridge, 'one is no victim'), situation)).toEqual(nodes);
+      expect(seenBy(defined(bridge, 'one node is not a victim'), situation)).toEqual(nodes);
       const sides = new Map(
         fault.victims.map((node) => {
           const side = seenBy(node, situation).filter((seen) => seen !== bridge);
@@ -345,12 +345,12 @@ test('bridge: two sides of like size see nothing of each other, and one node see
   );
 });
 
-test('one-way: one voter sends to nobody, or is sent nothing by anybody; both happen', () => {
+test('a one-way partition cuts either all outgoing or all incoming links of one voter', () => {
   const directions = new Set<string>();
   fc.assert(
     fc.property(partitions('one-way'), (situation) => {
       const { nodes, fault } = situation;
-      const victim = defined(fault.victims[0], 'there is one');
+      const victim = defined(fault.victims[0], 'the fault has a victim');
       expect(fault.victims).toEqual([victim]);
       const others = nodes.filter((node) => node !== victim);
       const isMute = seenBy(victim, situation).length === 1;
@@ -364,7 +364,7 @@ test('one-way: one voter sends to nobody, or is sent nothing by anybody; both ha
   expect(directions).toEqual(new Set(['mute', 'deaf']));
 });
 
-test('whatever stands in a file as a value: it names links, or that is a usage error', () => {
+test('any JSON fault value yields either valid links or a usage error', () => {
   const names = fc.constantFrom('n1', 'n2', 'n3', '', 7, null);
   const strange = fc.oneof(
     fc.jsonValue(),

@@ -5,22 +5,24 @@ import { defined } from '../src/lib/assert.ts';
 import type { Random } from '../src/lib/prng.ts';
 import { election } from './evidence.ts';
 
-/** How many nodes of so many are needed to decide anything. */
 export function quorum(nodes: number): number {
   return Math.floor(nodes / 2) + 1;
 }
 
-/** The most nodes of so many that the others can do without. */
+/** Returns the number of nodes that can fail while the rest keep a quorum. */
 export function largestMinority(nodes: number): number {
   return nodes - quorum(nodes);
 }
 
-/** What a kind of fault that simply happens to nodes adds to the choice of them. */
+/** The properties of a fault kind that uses the standard victim selections. */
 export interface NodeShapesOptions {
   readonly evidence: readonly Evidence[];
-  /** True when a leader that is hit must lose its office: that fault is held for an election. */
+  /**
+   * Whether a leader that is hit must be replaced. Such a fault lasts until an election has
+   * happened.
+   */
   readonly deposesLeader: boolean;
-  /** Fewest nodes for which the kind makes sense. */
+  /** The smallest cluster that the fault kind supports. */
   readonly nodesMin: number;
   valueOf(
     victims: readonly NodeId[],
@@ -33,7 +35,7 @@ interface Choice {
   readonly shape: string;
   readonly about: string;
   readonly nodesMin: number;
-  /** Of the voters: what is to be tested is what those do who are left. */
+  /** Chooses among the voters only, since the test is about how the remaining voters behave. */
   readonly choose: (view: ClusterView, random: Random) => readonly NodeId[] | undefined;
 }
 
@@ -46,20 +48,20 @@ const CHOICES: readonly Choice[] = [
   { shape: 'one', about: 'one random node', nodesMin: 1, choose: some(() => 1) },
   {
     shape: 'minority',
-    about: 'random nodes, as many as the others can do without',
+    about: 'a random minority of nodes',
     nodesMin: 3,
     choose: some(largestMinority),
   },
   {
     shape: 'majority',
-    about: 'random nodes, so many that the others are no quorum',
+    about: 'a random majority of nodes, so the rest has no quorum',
     nodesMin: 3,
     choose: some(quorum),
   },
   { shape: 'all', about: 'every node', nodesMin: 2, choose: ({ voters }) => voters },
 ];
 
-/** One random voter that does not lead; undefined while no leader is known. */
+/** Picks a random follower. Returns undefined while no leader is known. */
 export function oneFollower({ leader, voters }: ClusterView, random: Random): NodeId[] | undefined {
   const followers = voters.filter((node) => node !== leader);
   return leader === undefined || followers.length === 0 ? undefined : [random.pick(followers)];
@@ -67,25 +69,25 @@ export function oneFollower({ leader, voters }: ClusterView, random: Random): No
 
 const FOLLOWER: Choice = {
   shape: 'follower',
-  about: 'one random node that does not lead',
-  // Of two nodes, the leader would lose its quorum.
+  about: 'one random follower',
+  // With two nodes, the leader would lose its quorum.
   nodesMin: 3,
   choose: oneFollower,
 };
 
 /**
- * The shapes `one`, `minority`, `majority`, `all`, `leader` and `follower`. Only of `leader` a higher term can be
- * asked, if the kind deposes leaders: without a quorum nobody is elected before the heal, and whoever
- * is hit at random need not lead.
+ * Returns the shapes `one`, `minority`, `majority`, `all`, `leader` and `follower`. Only `leader`
+ * can require an election: without a quorum no node is elected before the heal, and a random victim
+ * may be a follower.
  */
 export function nodeShapes(options: NodeShapesOptions): readonly NemesisShape[] {
   const { evidence, deposesLeader, nodesMin } = options;
   const leader: Choice = {
     shape: 'leader',
     about: 'the leader',
-    // Of two nodes the one that is left is no quorum: nobody could be elected.
+    // With two nodes, the remaining node has no quorum to be elected.
     nodesMin: deposesLeader ? 3 : 1,
-    // One that manages a change that leaves it out has no vote any more: soon another one leads.
+    // A leader that is removing itself is no longer a voter and will soon be replaced.
     choose: ({ leader, voters }) =>
       leader === undefined || !voters.includes(leader) ? undefined : [leader],
   };
@@ -103,7 +105,7 @@ export function nodeShapes(options: NodeShapesOptions): readonly NemesisShape[] 
       resolve(view, random) {
         const chosen = choice.choose(view, random);
         if (chosen === undefined) return undefined;
-        // In the order of the nodes' names, so that two faults that do the same look the same.
+        // Sort by node order so that equivalent faults have equal values.
         const victims = view.voters.filter((node) => chosen.includes(node));
         return {
           victims,

@@ -12,7 +12,7 @@ import { makeRaftTarget } from '../src/targets/raft/index.ts';
 import { namingLinks } from './fault-value.ts';
 import { partition } from './partition.ts';
 
-// Generous: a busy machine is no bug.
+// The timeout is generous so that a busy machine does not fail the test.
 vi.setConfig({ testTimeout: 120_000 });
 
 const target = makeRaftTarget();
@@ -21,7 +21,10 @@ function until<T>(claim: () => Promise<T>): Promise<T> {
   return vi.waitFor(claim, { timeout: 50_000, interval: 20 });
 }
 
-/** Three nodes of the reference store, and the one that all of them call their leader. */
+/**
+ * Starts a three-node reference cluster. `agreed` waits until the given nodes report the same
+ * leader.
+ */
 async function launch() {
   const directory = mkdtempSync(join(tmpdir(), 'gong-one-way-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
@@ -35,15 +38,16 @@ async function launch() {
   });
   onTestFinished(() => cluster[Symbol.asyncDispose]());
   const status = async (node: NodeId): Promise<NodeStatus> =>
-    defined(await target.probe(cluster.url(node), SECOND), `${node} answers`);
+    defined(await target.probe(cluster.url(node), SECOND), `${node} responds`);
   const agreed = (nodes: readonly NodeId[]) =>
     until(async () => {
       const all = await Promise.all(nodes.map(status));
       const [first] = all;
-      const leader = nodeId(defined(first?.leader, 'it knows a leader'));
+      const leader = nodeId(defined(first?.leader, 'the node knows a leader'));
       for (const one of all) {
         expect([one.leader, one.term]).toEqual([leader, first?.term]);
-        // Until then a new node takes part in no further election: it may have lost its disk.
+        // Until its first commit, a new node joins no further election, as it may have lost its
+        // disk.
         expect(one.commitIndex).toBeGreaterThan(0);
       }
       return { leader, term: first?.term ?? 0 };
@@ -51,7 +55,7 @@ async function launch() {
   return { cluster, status, agreed };
 }
 
-/** Cuts the leader one way, and waits until the others follow another one. */
+/** Cuts the leader's links in one direction and waits until the others elect a new leader. */
 async function cutLeader(isMute: boolean) {
   const { cluster, status, agreed } = await launch();
   const before = await agreed(cluster.nodes);
@@ -71,14 +75,14 @@ async function cutLeader(isMute: boolean) {
   return { cluster, status, agreed, before, after, cut };
 }
 
-test('a leader that nobody hears still hears, and so follows the next one', async () => {
+test('a leader whose outgoing links are cut follows the new leader', async () => {
   const { cluster, agreed, after, cut } = await cutLeader(true);
   expect((await agreed(cluster.nodes)).term).toBeGreaterThanOrEqual(after.term);
   await cut[Symbol.asyncDispose]();
   await agreed(cluster.nodes);
 });
 
-test('a leader that hears nobody steps down, and learns of the next one only at the heal', async () => {
+test('a leader whose incoming links are cut steps down and learns of the new leader only after the heal', async () => {
   const { cluster, status, agreed, before, after, cut } = await cutLeader(false);
   const deaf = await until(async () => {
     const found = await status(before.leader);

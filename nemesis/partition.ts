@@ -14,11 +14,11 @@ import { election } from './evidence.ts';
 import { eachAlone, linksIn, linksOf, namingLinks } from './fault-value.ts';
 import { largestMinority, oneFollower, quorum } from './node-shapes.ts';
 
-/** Shapes that cut some nodes off from every quorum: those nodes are the victims. */
+/** The shapes that cut the victims off from every quorum. */
 const CUT_OFF: readonly NemesisShape[] = [
   {
     shape: 'one',
-    about: 'one random node alone',
+    about: 'isolates one random node',
     hitsLeader: false,
     nodesMin: 3,
     evidence: [cutOffSide],
@@ -27,7 +27,7 @@ const CUT_OFF: readonly NemesisShape[] = [
   },
   {
     shape: 'minority',
-    about: 'random nodes, as many as the others can do without, each of them alone',
+    about: 'isolates each node of a random minority',
     hitsLeader: false,
     nodesMin: 3,
     evidence: [cutOffSide],
@@ -36,29 +36,29 @@ const CUT_OFF: readonly NemesisShape[] = [
   },
   {
     shape: 'majority',
-    about: 'a random majority, each of its nodes alone, so that nobody has a quorum',
+    about: 'isolates each node of a random majority, so no quorum remains',
     hitsLeader: false,
     nodesMin: 3,
     evidence: [cutOffSide],
     valueOn: apart,
-    // The rest has no quorum either. It is not among the victims: they are who was taken away from it.
+    // The remaining nodes have no quorum either, but only the isolated nodes count as victims.
     resolve: (view, random) => scattered(view, random, quorum(view.voters.length)),
   },
   {
     shape: 'halves',
-    about: 'two random sides, one of them with a quorum',
+    about: 'splits the nodes into two random sides, one with a quorum',
     hitsLeader: false,
     nodesMin: 3,
     evidence: [cutOffSide],
     valueOn: sides,
-    // With an even number the larger side has one more than half: two equal halves would leave
-    // nobody a quorum, and show only that a store without a quorum waits.
+    // With an even node count, the larger side gets half plus one. Equal halves would only show
+    // that a store without a quorum waits.
     resolve: ({ nodes, voters }, random) =>
       together(nodes, random.shuffle(voters).slice(quorum(voters.length))),
   },
   {
     shape: 'leader',
-    about: 'the leader alone',
+    about: 'isolates the leader',
     hitsLeader: true,
     nodesMin: 3,
     evidence: [cutOffSide, election],
@@ -68,7 +68,7 @@ const CUT_OFF: readonly NemesisShape[] = [
   },
   {
     shape: 'leader-minority',
-    about: 'the leader, with as many others as the rest can do without',
+    about: 'cuts off the largest minority that includes the leader',
     hitsLeader: true,
     nodesMin: 3,
     evidence: [cutOffSide, election],
@@ -81,7 +81,7 @@ const CUT_OFF: readonly NemesisShape[] = [
   },
   {
     shape: 'follower',
-    about: 'one random node that does not lead, alone',
+    about: 'isolates one random follower',
     hitsLeader: false,
     needsLeader: true,
     isOnlyByName: true,
@@ -96,15 +96,15 @@ const CUT_OFF: readonly NemesisShape[] = [
 ];
 
 /**
- * Shapes that leave nodes a way to each other over others, or in one direction: the victims are the
- * nodes at the ends of what is cut, and their clients need not feel it.
+ * The shapes that leave indirect or one-way paths. The victims are the endpoints of the cut links,
+ * and their clients need not be affected.
  */
 const PARTIAL: readonly NemesisShape[] = [
   {
     shape: 'ring',
-    about: 'each node reaches a majority, its neighbours on a random ring, and no two the same one',
+    about: 'each node reaches a different majority: its neighbours on a random ring',
     hitsLeader: false,
-    // Of three nodes both others are neighbours: there would be nothing to cut.
+    // With three nodes, all nodes are neighbours and no link would be cut.
     nodesMin: 4,
     evidence: [linksCut],
     resolve({ voters }, random) {
@@ -114,13 +114,13 @@ const PARTIAL: readonly NemesisShape[] = [
   },
   {
     shape: 'bridge',
-    about: 'two random sides that only one node connects',
+    about: 'two random sides, connected only through one bridge node',
     hitsLeader: false,
     nodesMin: 3,
     evidence: [linksCut],
     resolve({ voters, leader, hasLeader = false, onlyFollowersDial = false }, random) {
-      // Over a leader in the middle nobody would send anything to the other side: whoever it is, it must
-      // be known.
+      // The leader must be known so that it is not chosen as the bridge. Otherwise no traffic would
+      // try to cross the cut.
       if ((hasLeader || onlyFollowersDial) && leader === undefined) return undefined;
       const [bridge] = random.shuffle(voters.filter((node) => node !== leader));
       const others = random.shuffle(voters.filter((node) => node !== bridge));
@@ -130,13 +130,13 @@ const PARTIAL: readonly NemesisShape[] = [
         ends.filter((node) => half.has(node)),
         ends.filter((node) => !half.has(node)),
       ];
-      const value = { groups, bridge: defined(bridge, 'there are three nodes at least') };
+      const value = { groups, bridge: defined(bridge, 'a bridge has at least three nodes') };
       return { victims: ends, leader: undefined, value };
     },
   },
   {
     shape: 'one-way',
-    about: 'either what one random node sends, or what it is sent',
+    about: 'cuts either the outgoing or the incoming links of one random node',
     hitsLeader: false,
     nodesMin: 3,
     evidence: [linksCut],
@@ -154,9 +154,9 @@ const PARTIAL: readonly NemesisShape[] = [
 ];
 
 /**
- * Cuts links between nodes. Clients still reach every node: that is how a store is caught serving from
- * the side that must not. A directed link is what a node dials: a store whose nodes send only on
- * connections that they have dialled can be cut one way.
+ * Cuts links between nodes. Clients still reach every node, which exposes a store that serves from
+ * the minority side. A directed link is a connection that a node dials, so a one-way cut works for
+ * stores that send only on connections they dialled.
  */
 export const partition: Nemesis = {
   kind: 'partition',
@@ -172,11 +172,11 @@ export const partition: Nemesis = {
 };
 
 async function inject(cluster: Cluster, { value }: ResolvedFault): Promise<AsyncDisposable> {
-  const control = defined(cluster.links, 'a plan with partition needs control of links');
+  const control = defined(cluster.links, 'the partition fault requires link control');
   return control.cut(linksOf(cluster, partition.kind, value));
 }
 
-/** As many others as go with the leader into the largest minority: 1 of 5 nodes, none of 3. */
+/** Picks the nodes that join the leader in the largest minority: one of 5 nodes, none of 3. */
 function companions({ voters, roles }: ClusterView, leader: NodeId, random: Random): NodeId[] {
   const others = random.shuffle(voters.filter((node) => node !== leader));
   const chosen: NodeId[] = [];
@@ -187,29 +187,29 @@ function companions({ voters, roles }: ClusterView, leader: NodeId, random: Rand
   return chosen.slice(0, largestMinority(voters.length) - 1);
 }
 
-/** Two sides. Nodes that have no vote stand with the rest: over them nobody reaches the other side. */
+/** Splits the nodes into two sides. Non-voters join the majority, so they cannot relay traffic. */
 function together(
   nodes: readonly NodeId[],
   minority: readonly NodeId[],
   leader?: NodeId,
 ): ResolvedFault {
-  // In the order of the nodes' names, so that two faults that do the same look the same.
+  // Sort by node order so that equivalent faults have equal values.
   const cutOff = nodes.filter((node) => minority.includes(node));
   const rest = nodes.filter((node) => !minority.includes(node));
   return { victims: cutOff, leader, value: { groups: [cutOff, rest] } };
 }
 
-/** For `valueOn`: the victims on one side. */
+/** Returns the fault value that puts all victims on one side. */
 function sides(victims: readonly NodeId[], nodes: readonly NodeId[]): ResolvedFault['value'] {
   return together(nodes, victims).value;
 }
 
-/** For `valueOn`: each of the victims alone. */
+/** Returns the fault value that isolates each victim. */
 function apart(victims: readonly NodeId[], nodes: readonly NodeId[]): ResolvedFault['value'] {
   return { groups: eachAlone(nodes, victims) };
 }
 
-/** So many voters alone, the other nodes together. */
+/** Isolates `count` random voters and leaves the other nodes connected. */
 function scattered({ nodes, voters }: ClusterView, random: Random, count: number): ResolvedFault {
   const chosen = random.shuffle(voters).slice(0, count);
   const alone = nodes.filter((node) => chosen.includes(node));
@@ -217,11 +217,10 @@ function scattered({ nodes, voters }: ClusterView, random: Random, count: number
 }
 
 /**
- * The links of a ring's nodes to all but their nearest neighbours: as few on either side as make a
- * majority together with the node. Of four nodes or more that is never all of them, and then no two
- * stretches of the ring are the same.
+ * Returns the links to cut so that each node keeps just enough ring neighbours to form a majority.
+ * With four or more nodes, no node reaches all others and no two nodes reach the same set.
  *
- * @param nodes - the same as `ring`, in the order in which the links are to be told
+ * @param nodes - the nodes of `ring`, in the order in which to list the links
  */
 function linksBesides(ring: readonly NodeId[], nodes: readonly NodeId[]): readonly Link[] {
   const reach = Math.ceil((quorum(ring.length) - 1) / 2);

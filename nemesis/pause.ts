@@ -7,7 +7,10 @@ import { haveNoClients, notFelt } from './evidence.ts';
 import { victimsIn } from './fault-value.ts';
 import { nodeShapes } from './node-shapes.ts';
 
-/** A stopped node answers nothing, and somebody must have waited for it. */
+/**
+ * Evidence that the paused nodes responded to no request and that at least one request was
+ * affected.
+ */
 const stopped: Evidence = {
   name: 'stopped',
   service: 'gone',
@@ -15,24 +18,23 @@ const stopped: Evidence = {
     const { fail, info, delayed = 0, answered = 0 } = fault.victimOperations;
     if (answered > 0) {
       return (
-        `no operation sent there to be answered before the heal, but ${answered} were: the processes ` +
-        'that were stopped are not those that answer, see pid in cluster.jsonl'
+        `no response from the victims before the heal, but there were ${answered}: the paused ` + 'processes are not the ones that serve requests, see pid in cluster.jsonl'
       );
     }
     return fail + info + delayed > 0 || haveNoClients(fault)
       ? undefined
-      : notFelt('fail, time out or wait until it went on', fault);
+      : notFelt('fail, time out or wait until the node resumed', fault);
   },
 };
 
 /**
- * Stops nodes' processes (SIGSTOP), all at once, and heals by letting them go on. They lose nothing but
- * time: whatever they believed before, a lease or an office, they believe afterwards until they look.
+ * Pauses the victims' processes at the same time (SIGSTOP) until the heal. They keep their state,
+ * so a resumed node may still believe that it leads or holds a lease.
  */
 export const pause: Nemesis = {
   kind: 'pause',
   requires: 'processes',
-  about: 'stops processes (SIGSTOP), and lets them go on',
+  about: 'pauses processes (SIGSTOP) and resumes them',
   band: { label: 'pause', light: '#7e22ce', dark: '#c084fc' },
   shapes: nodeShapes({
     evidence: [stopped],
@@ -50,9 +52,9 @@ export const pause: Nemesis = {
 };
 
 async function inject(cluster: Cluster, fault: ResolvedFault): Promise<AsyncDisposable> {
-  const processes = defined(cluster.processes, 'a plan with pause needs control of processes');
+  const processes = defined(cluster.processes, 'the pause fault requires process control');
   const victims = victimsIn(cluster, pause.kind, fault);
-  // Whatever was stopped before something threw goes on.
+  // If a pause throws, resume the nodes that were already paused.
   await using paused = new AsyncDisposableStack();
   paused.defer(async () => {
     await allEnded(victims.map((victim) => processes.resume(victim)));

@@ -8,7 +8,10 @@ import { victimsIn } from './fault-value.ts';
 import { newProcess } from './kill.ts';
 import { nodeShapes } from './node-shapes.ts';
 
-/** What was synced outlived the power failure of every victim, and what was not did not. */
+/**
+ * Evidence that every victim's synced data survived the power failure and its unsynced data did
+ * not.
+ */
 const unsyncedLost: Evidence = {
   name: 'unsynced-lost',
   missing: (fault) =>
@@ -17,16 +20,15 @@ const unsyncedLost: Evidence = {
       (node) => {
         const look = looksAt(fault, 'power-failure', node).at(-1);
         if (look === undefined) {
-          return `the disk of ${node} to be looked at afterwards, but it was not`;
+          return `the disk of ${node} to be inspected afterwards, but it was not`;
         }
         if (!look.hasSynced) {
           return (
-            `the disk of ${node} to keep what was synced, but it did not: it is the disk that forgot, and ` +
-            'what was lost is not to be held against the store'
+            `the disk of ${node} to keep synced data, but it did not: the disk is at fault, ` + 'so the data loss is not a bug in the store'
           );
         }
         return look.hasUnsynced
-          ? `what was not synced to be lost by ${node}, but it was kept, as by no power failure`
+          ? `${node} to lose its unsynced data as in a power failure, but the data survived`
           : undefined;
       },
       SEE_DISKS,
@@ -34,18 +36,18 @@ const unsyncedLost: Evidence = {
   isShown: () => true,
   seen: (fault) =>
     seenOf(fault, 'power-failure', ({ hasUnsynced }) =>
-      hasUnsynced ? undefined : 'lost what was not synced',
+      hasUnsynced ? undefined : 'lost unsynced data',
     ),
 };
 
 /**
- * The power of nodes fails, of all victims at one moment: what they had not synced is gone, which `kill`
- * leaves in the page cache. The heal starts them with what their disks have kept.
+ * Cuts the power of all victims at the same time. Unlike `kill`, this discards unsynced data in the
+ * page cache. The heal restarts the nodes from their disks.
  */
 export const power: Nemesis = {
   kind: 'power',
   requires: 'disks',
-  about: 'power failures: processes are gone, and whatever was not synced',
+  about: 'power failure: kills processes and discards unsynced data',
   band: { label: 'power', light: '#9d174d', dark: '#f9a8d4' },
   shapes: nodeShapes({
     evidence: [newProcess, unsyncedLost],
@@ -58,6 +60,6 @@ export const power: Nemesis = {
 };
 
 async function inject(cluster: Cluster, fault: ResolvedFault): Promise<DiskFault> {
-  const disks = defined(cluster.disks, 'a plan with power needs control of disks');
+  const disks = defined(cluster.disks, 'the power fault requires disk control');
   return disks.failPower(victimsIn(cluster, power.kind, fault));
 }

@@ -7,10 +7,10 @@ import { eachAlone, type FaultValue, linksIn, linksOf, nanosecondsIn } from './f
 import { nodeShapes } from './node-shapes.ts';
 
 const EVERY_MS = { min: 200, max: 500 };
-/** Of a fault that comes from a file. */
+/** The range that a schedule file may specify. */
 const EVERY_NS = { min: MILLISECOND, max: 60 * SECOND };
 
-/** Connections of the links were reset, and new ones were made before the end. */
+/** Evidence that connections were reset and that nodes reconnected before the fault ended. */
 const connectionsReset: Evidence = {
   name: 'connections-reset',
   service: 'slow',
@@ -18,29 +18,27 @@ const connectionsReset: Evidence = {
     const { resets = 0, connections = 0 } = links ?? {};
     if (resets === 0) {
       return (
-        'connections between nodes to be reset, but there were none: nodes reach each other by another ' +
-        'way than their links, or were not connected: see their logs'
+        'connections between nodes to be reset, but there were none: the nodes bypass their ' + 'links or were not connected: see their logs'
       );
     }
     return connections > 0
       ? undefined
-      : `new connections after ${resets} had been reset, but none was made: leave more time ` +
-          '(--nemesis-interval), and see in the logs of the nodes whether they connect again';
+      : `new connections after ${resets} had been reset, but none was opened: use a longer ` + '--nemesis-interval, and check in the node logs whether the nodes reconnect';
   },
   seen: ({ links }) =>
     links === undefined
       ? []
-      : [`${links.resets ?? 0} connections reset, ${links.connections ?? 0} made`],
+      : [`${links.resets ?? 0} connections reset, ${links.connections ?? 0} opened`],
 };
 
 /**
- * Ends the connections of some nodes to others hard (RST), and again and again while it is in force:
- * whatever was under way on them is lost, and the nodes have to connect anew.
+ * Repeatedly resets the victims' peer connections (RST). Data in flight is lost, and the nodes must
+ * reconnect.
  */
 export const reset: Nemesis = {
   kind: 'reset',
   requires: 'links',
-  about: 'ends the connections between nodes (RST), every 200 to 500 ms again',
+  about: 'resets the connections between nodes (RST) every 200 to 500 ms',
   band: { label: 'reset', light: '#0f766e', dark: '#2dd4bf' },
   shapes: nodeShapes({
     evidence: [connectionsReset],
@@ -62,7 +60,7 @@ export const reset: Nemesis = {
 };
 
 async function inject(cluster: Cluster, { value }: ResolvedFault): Promise<AsyncDisposable> {
-  const control = defined(cluster.links, 'a plan with reset needs control of links');
+  const control = defined(cluster.links, 'the reset fault requires link control');
   return control.resetEvery(linksOf(cluster, reset.kind, value), everyNsIn(value));
 }
 

@@ -12,17 +12,17 @@ function draws(name: string, more: Partial<ClusterView>): readonly ResolvedFault
   const view = { nodes, voters: nodes, leader: nodes[0], ...more };
   const shape = partition.shapes.find((one) => one.shape === name);
   const random = makeRandom(name);
-  return Array.from({ length: 50 }, () => defined(shape?.resolve(view, random), 'it has victims'));
+  return Array.from({ length: 50 }, () => defined(shape?.resolve(view, random), 'the shape resolves to victims'));
 }
 
-test('leader-minority leaves a majority of each role', () => {
+test('a leader-minority partition leaves a majority of each role connected', () => {
   const roles = assignRoles([{ name: 'server' }, { name: 'sentinel', nodes: 3 }], { nodes });
   for (const { victims } of draws('leader-minority', { roles })) {
     expect(victims.map((node) => roles?.[node]?.name)).toEqual(['server', 'sentinel']);
   }
 });
 
-test('where only followers dial, a one-way cut always holds a link to the leader', () => {
+test('if only followers dial, a one-way partition always cuts a link to the leader', () => {
   for (const fault of draws('one-way', { onlyFollowersDial: true })) {
     expect(partition.links?.(fault).map(({ to }) => to)).toContain('n1');
   }

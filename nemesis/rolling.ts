@@ -9,11 +9,11 @@ import type { Random } from '../src/lib/prng.ts';
 import { lookAt, ofEveryVictim } from './evidence.ts';
 import { type FaultValue, nodesIn, requireKnown } from './fault-value.ts';
 
-/** What is missing to say that a node was restarted and serves again. */
+/** Returns a message unless the node was restarted and is serving again. */
 function missingRestart(fault: InjectedFault, node: string): string | undefined {
   const look = lookAt(fault, 'restart', node);
   if (look === undefined) {
-    return `${node} to be restarted, but its turn never came: no node is ended before all others serve`;
+    return `${node} to be restarted, but its turn never came: a node is stopped only while all others are serving`;
   }
   const { pidBefore, pidAfter, servesNs } = look;
   if (pidBefore === null || pidAfter === null || pidBefore === pidAfter) {
@@ -24,7 +24,10 @@ function missingRestart(fault: InjectedFault, node: string): string | undefined 
     : undefined;
 }
 
-/** Every victim was restarted while all others served, and the cluster served meanwhile. */
+/**
+ * Evidence that every victim was restarted while all others were serving, and that the cluster
+ * stayed available.
+ */
 const restartedInTurn: Evidence = {
   name: 'restarted-in-turn',
   service: 'slow',
@@ -34,8 +37,7 @@ const restartedInTurn: Evidence = {
     const { ok, fail, info } = fault.victimOperations;
     if (ok > 0) return undefined;
     return (
-      `the cluster to serve while its nodes were restarted, but of ${fail + info} operations none ` +
-      'succeeded: see the logs of the nodes'
+      `the cluster to stay available during the restarts, but none of ${fail + info} ` + 'operations succeeded: see the node logs'
     );
   },
   seen: (fault) =>
@@ -49,7 +51,10 @@ const restartedInTurn: Evidence = {
     }),
 };
 
-/** Every victim serves again with another version, by its own word where it tells one. */
+/**
+ * Evidence that every victim is serving with a different version, confirmed by the node if it
+ * reports one.
+ */
 const versionChanged: Evidence = {
   name: 'version-changed',
   service: 'slow',
@@ -69,30 +74,30 @@ const versionChanged: Evidence = {
 function missingChange(fault: InjectedFault, node: string): string | undefined {
   const version = lookAt(fault, 'restart', node)?.version;
   if (version === undefined || version.before === version.after) {
-    return `${node} to change its version, but it was started with the one that it had`;
+    return `${node} to change its version, but it was restarted with the same one`;
   }
   const { after, reportedBefore, reportedAfter } = version;
   return reportedAfter !== null && reportedAfter === reportedBefore
-    ? `${node} to run ${after}, but it still says that it is ${reportedAfter}`
+    ? `${node} to run ${after}, but it still reports ${reportedAfter}`
     : undefined;
 }
 
 const KINDS: readonly RestartKind[] = ['stop', 'kill', 'upgrade', 'downgrade'];
 
 /**
- * Restarts every node, one after the other in a random order, as for an upgrade: the next one only when all
- * are back in service. The cluster serves throughout; one that cannot do without a node is caught here.
+ * Restarts every node in random order, as in an upgrade. Each restart waits until all nodes are
+ * serving again. The cluster must stay available throughout.
  */
 export const rolling: Nemesis = {
   kind: 'rolling',
   requires: 'restarts',
-  about: 'restarts every node in turn, the next one when all serve again',
+  about: 'restarts one node at a time, waiting until all are serving again',
   band: { label: 'rolling restart', light: '#854d0e', dark: '#fcd34d' },
   shapes: [
-    shapeOf('stop', 'each is asked to end (SIGTERM)'),
-    shapeOf('kill', 'each is killed (SIGKILL)'),
-    versionShape('upgrade', 'each comes back with a newer version (--from, --to)'),
-    versionShape('downgrade', 'each comes back with an older version (--from, --to)'),
+    shapeOf('stop', 'each node is stopped gracefully (SIGTERM)'),
+    shapeOf('kill', 'each node is killed (SIGKILL)'),
+    versionShape('upgrade', 'each node restarts with a newer version (--from, --to)'),
+    versionShape('downgrade', 'each node restarts with an older version (--from, --to)'),
   ],
   inject,
   healAll: async (cluster) => cluster.restarts?.healAll(),
@@ -108,7 +113,7 @@ function shapeOf(shape: 'stop' | 'kill', about: string): NemesisShape {
     shape,
     about,
     hitsLeader: false,
-    // Of two nodes neither can do without the other.
+    // With two nodes, stopping either one loses the quorum.
     nodesMin: 3,
     evidence: [restartedInTurn],
     resolve: ({ voters }, random) => ({
@@ -120,7 +125,7 @@ function shapeOf(shape: 'stop' | 'kill', about: string): NemesisShape {
   };
 }
 
-/** One step of a change of version. The plan says which nodes it takes. */
+/** Returns the shape for one step of an upgrade or downgrade. The fault plan chooses the nodes. */
 function versionShape(shape: 'upgrade' | 'downgrade', about: string): NemesisShape {
   return {
     shape,
@@ -139,7 +144,7 @@ function versionShape(shape: 'upgrade' | 'downgrade', about: string): NemesisSha
 }
 
 async function inject(cluster: Cluster, fault: ResolvedFault, shape: string): Promise<SeenFault> {
-  const restarts = defined(cluster.restarts, 'a plan with rolling needs control of restarts');
+  const restarts = defined(cluster.restarts, 'the rolling fault requires restart control');
   const order = requireKnown(cluster, rolling.kind, orderIn(fault.value));
   return restarts.inTurn(order, KINDS.find((kind) => kind === shape) ?? 'stop');
 }

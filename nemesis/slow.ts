@@ -8,14 +8,17 @@ import { eachAlone, type FaultValue, linksIn, linksOf, nanosecondsIn } from './f
 import { nodeShapes } from './node-shapes.ts';
 
 /**
- * A round trip over two slow links stays below an election timeout of one second: it hurts, and by
- * itself deposes nobody.
+ * A round trip over two slow links stays below a one-second election timeout, so the delay alone
+ * deposes no leader.
  */
 const DELAY_MS = { min: 50, max: 200 };
-/** Of a fault that comes from a file. */
+/** The maximum that a schedule file may specify. */
 const DELAY_NS_MAX = 60 * SECOND;
 
-/** Bytes were delayed on the links, and an operation sent to a victim took at least the delay. */
+/**
+ * Evidence that the links delayed traffic and that an operation on a victim took at least the
+ * delay.
+ */
 const slowed: Evidence = {
   name: 'slowed',
   service: 'slow',
@@ -23,31 +26,29 @@ const slowed: Evidence = {
     const { links, victimOperations } = fault;
     if ((links?.delayedBytes ?? 0) === 0) {
       return (
-        'bytes to be delayed on the links, but none were: nodes reach each other by another way than ' +
-        'their links, or say nothing to each other: see their logs'
+        'traffic to be delayed on the links, but there was none: the nodes bypass their links ' + 'or send nothing to each other: see their logs'
       );
     }
     const { ok, fail, info, slowed: felt = 0 } = victimOperations;
     if (felt > 0 || isHiddenFromClients(fault)) return undefined;
     const found = ok + fail + info === 0 ? 'none was sent' : `all ${ok + fail + info} took less`;
     return (
-      `an operation sent there to take the delay at least, but ${found}: use more clients ` +
-      '(--concurrency) than nodes, and leave more time (--nemesis-interval)'
+      `an operation on the victims to take at least the delay, but ${found}: use more clients ` + '(--concurrency) than nodes and a longer --nemesis-interval'
     );
   },
   seen: ({ links }) =>
-    links === undefined ? [] : [`${links.links} links slow, ${links.delayedBytes ?? 0} bytes late`],
+    links === undefined ? [] : [`${links.links} links slow, ${links.delayedBytes ?? 0} bytes delayed`],
   delayNs: (value) => delayIn(value).delayNs,
 };
 
 /**
- * Delays what crosses the links of some nodes, both ways. The jitter is half of the delay at most, so
- * that a round trip takes no less than the delay: that is how an operation is known to have felt it.
+ * Delays traffic on the victims' links in both directions. The jitter is at most half the delay, so
+ * a round trip takes at least the delay, which identifies the affected operations.
  */
 export const slow: Nemesis = {
   kind: 'slow',
   requires: 'links',
-  about: 'delays all that nodes send to others and are sent by them: 50 to 200 ms, with jitter',
+  about: 'delays traffic between nodes by 50 to 200 ms, with jitter',
   band: { label: 'slow', light: '#1d4ed8', dark: '#60a5fa' },
   shapes: nodeShapes({
     evidence: [slowed],
@@ -74,7 +75,7 @@ export const slow: Nemesis = {
 };
 
 async function inject(cluster: Cluster, { value }: ResolvedFault): Promise<AsyncDisposable> {
-  const control = defined(cluster.links, 'a plan with slow needs control of links');
+  const control = defined(cluster.links, 'the slow fault requires link control');
   return control.slow(linksOf(cluster, slow.kind, value), delayIn(value));
 }
 

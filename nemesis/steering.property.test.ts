@@ -12,7 +12,7 @@ import { transfer } from './transfer.ts';
 const named = (count: number): NodeId[] =>
   Array.from({ length: count }, (_, i) => nodeId(`n${i + 1}`));
 
-/** A cluster that has gone through some changes: its voters are any, and never fewer than at first. */
+/** Generates a cluster after some membership changes, with at least as many voters as initially. */
 const views = fc
   .record({
     first: fc.integer({ min: 2, max: 7 }),
@@ -26,13 +26,13 @@ const views = fc
     const size = first + (joined % (spares + 1));
     const some = makeRandom(order).shuffle(nodes).slice(0, size);
     const voters = nodes.filter((node) => some.includes(node));
-    const leads = defined(voters[leader % size], 'one of them');
+    const leads = defined(voters[leader % size], 'the leader is a voter');
     return { nodes, voters, first: nodes.slice(0, first), leader: leads };
   });
 
 function resolved(nemesis: Nemesis, shape: string, view: ClusterView, seed: string): ResolvedFault {
   const found = nemesis.shapes.find((one) => one.shape === shape);
-  return defined(found?.resolve(view, makeRandom(seed)), `${shape} can be done`);
+  return defined(found?.resolve(view, makeRandom(seed)), `${shape} can be resolved`);
 }
 
 interface Change {
@@ -46,7 +46,7 @@ function changeOf({ value }: ResolvedFault): Change {
 
 const shapes = membership.shapes.map(({ shape }) => shape);
 
-test('whoever votes now, every shape can be done; no step is empty, and none changes nothing', () => {
+test('every membership shape resolves for any voters, and each step is non-empty and changes the voters', () => {
   fc.assert(
     fc.property(views, fc.constantFrom(...shapes), fc.string(), (view, shape, seed) => {
       const { changes } = changeOf(resolved(membership, shape, view, seed));
@@ -60,7 +60,7 @@ test('whoever votes now, every shape can be done; no step is empty, and none cha
   );
 });
 
-test('when a fault is over, as many vote as in the beginning, or more: others find their victims', () => {
+test('a membership fault leaves at least the initial number of voters', () => {
   fc.assert(
     fc.property(views, fc.constantFrom(...shapes), fc.string(), (view, shape, seed) => {
       const { changes, heal } = changeOf(resolved(membership, shape, view, seed));
@@ -70,7 +70,7 @@ test('when a fault is over, as many vote as in the beginning, or more: others fi
   );
 });
 
-test('the victims are those whose vote comes or goes, and no others', () => {
+test('the victims of a membership fault are exactly the added and removed nodes', () => {
   fc.assert(
     fc.property(views, fc.constantFrom(...shapes), fc.string(), (view, shape, seed) => {
       const fault = resolved(membership, shape, view, seed);
@@ -83,7 +83,7 @@ test('the victims are those whose vote comes or goes, and no others', () => {
   );
 });
 
-test('add brings one, remove takes one, replace does both, several does it with two or more', () => {
+test('the add, remove, replace and several shapes change the expected number of voters', () => {
   const seen = new Set<string>();
   fc.assert(
     fc.property(views, fc.constantFrom(...shapes), fc.string(), (view, shape, seed) => {
@@ -93,7 +93,7 @@ test('add brings one, remove takes one, replace does both, several does it with 
       const joined = to.filter((node) => !from.includes(node)).length;
       const left = from.filter((node) => !to.includes(node)).length;
       seen.add(`${shape} +${joined} -${left}`);
-      // Before it, a cluster without a node to add went back to what it was in the beginning.
+      // A cluster without a spare node first returns to its initial configuration.
       const detour = changes.length > 1 && shape !== 'several' ? from : view.first;
       expect(detour).toEqual(view.first);
     }),
@@ -104,7 +104,7 @@ test('add brings one, remove takes one, replace does both, several does it with 
   expect(seen).toContain('several +2 -2');
 });
 
-test('the leader that is removed is the victim, and named', () => {
+test('remove-leader records the leader as its only victim', () => {
   fc.assert(
     fc.property(views, fc.string(), (view, seed) => {
       const fault = resolved(membership, 'remove-leader', view, seed);
@@ -113,14 +113,14 @@ test('the leader that is removed is the victim, and named', () => {
   );
 });
 
-test('a leader that has no vote any more is not removed again: who leads next, is asked for', () => {
+test('remove-leader stays unresolved while the leader is no longer a voter', () => {
   const nodes = named(4);
   const view = { nodes, voters: nodes.slice(0, 3), leader: nodes[3] };
   const shape = membership.shapes.find((one) => one.shape === 'remove-leader');
   expect(shape?.resolve(view, makeRandom(1))).toBeUndefined();
 });
 
-test('leadership goes to a voter that does not lead; in a round each leads once, who led before last', () => {
+test('to-follower transfers leadership to a follower, and round visits every voter with the old leader last', () => {
   fc.assert(
     fc.property(views, fc.string(), (view, seed) => {
       const { to } = resolved(transfer, 'to-follower', view, seed).value as { to: NodeId[] };
@@ -134,7 +134,7 @@ test('leadership goes to a voter that does not lead; in a round each leads once,
   );
 });
 
-/** A cluster of which only its members are changed, each time with this outcome. */
+/** Creates a fake cluster whose membership changes end with the given outcomes. */
 function cluster(outcomes: readonly AdminOutcome['type'][]) {
   const asked: (readonly NodeId[])[] = [];
   const change = async (voters: readonly NodeId[]): Promise<AdminRequest> => {
@@ -150,7 +150,7 @@ function cluster(outcomes: readonly AdminOutcome['type'][]) {
 const growing = { changes: [named(2), named(5)], heal: named(3) };
 const fault = { victims: named(5), leader: undefined, value: growing };
 
-test('the steps of a change are asked for one after the other, and what is healed at its end', async () => {
+test('a membership fault requests its changes in order and requests the heal configuration on disposal', async () => {
   const { asked, cluster: one } = cluster([]);
   const injected = await membership.inject(one, fault, 'several', systemClock());
   expect(asked).toEqual(growing.changes);
@@ -158,21 +158,21 @@ test('the steps of a change are asked for one after the other, and what is heale
   expect(asked).toEqual([...growing.changes, growing.heal]);
 });
 
-test('a step that was not done is the last one, and all is told', async () => {
+test('a membership fault stops at the first failed change and records its outcome', async () => {
   const { asked, cluster: one } = cluster(['unknown']);
   const injected = await membership.inject(one, fault, 'several', systemClock());
   expect(asked).toEqual([named(2)]);
   expect(injected).toMatchObject({ requests: [{ outcome: { type: 'unknown' } }] });
 });
 
-test('in the end the first configuration is restored, or that is an error', async () => {
+test('healAll restores the initial configuration and throws if the change fails', async () => {
   const { asked, cluster: one } = cluster(['done', 'refused']);
   await membership.healAll(one);
   expect(asked).toEqual([named(3)]);
   await expect(membership.healAll(one)).rejects.toThrow('was not restored: not now');
 });
 
-test('a value that names strangers is refused before anything is asked', async () => {
+test('a membership fault that names an unknown node fails before any request is sent', async () => {
   const { asked, cluster: one } = cluster([]);
   const strange = { ...fault, value: { changes: [['n1', 'n9']] } };
   await expect(membership.inject(one, strange, 'add', systemClock())).rejects.toMatchObject({

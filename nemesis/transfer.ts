@@ -6,24 +6,23 @@ import { defined } from '../src/lib/assert.ts';
 import { nodesIn, requireKnown } from './fault-value.ts';
 import { namesOf, notDone, SEE_NODES, seenOf, told } from './steering-evidence.ts';
 
-/** Each node that was to lead did, one after the other, each in a higher term. */
+/** Evidence that each target became leader in turn, each in a higher term. */
 const ledByTarget: Evidence = {
   name: 'led-by-target',
   service: 'kept',
   missing({ requests = [] }, { isScheduled }) {
     if (requests.length === 0) {
-      return `a hand-over to be asked for, but none was: ${SEE_NODES}`;
+      return `a leadership transfer, but none was requested: ${SEE_NODES}`;
     }
     const undone = notDone(requests);
     if (undone !== undefined) {
       const who = namesOf(undone.asked).join(', ');
-      return `${who} to lead when it was asked to, but ${told(undone)}: ${SEE_NODES}`;
+      return `${who} to become leader on request, but ${told(undone)}: ${SEE_NODES}`;
     }
     const unmoved = requests.find(({ led }) => led === undefined || led.term <= led.termBefore);
     if (unmoved === undefined || isScheduled) return undefined;
     return (
-      `${namesOf(unmoved.asked).join(', ')} to lead a higher term than the leader before, but it led ` +
-      `term ${unmoved.led?.term ?? 'unknown'} already: ${SEE_NODES}`
+      `${namesOf(unmoved.asked).join(', ')} to lead a higher term than the previous leader, ` + `but it already led term ${unmoved.led?.term ?? 'unknown'}: ${SEE_NODES}`
     );
   },
   seen: ({ requests = [] }) =>
@@ -35,7 +34,7 @@ const ledByTarget: Evidence = {
 const SHAPES: readonly NemesisShape[] = [
   {
     shape: 'to-follower',
-    about: 'the leader hands over to a random voter',
+    about: 'transfers leadership to a random follower',
     hitsLeader: false,
     nodesMin: 2,
     evidence: [ledByTarget],
@@ -47,7 +46,7 @@ const SHAPES: readonly NemesisShape[] = [
   },
   {
     shape: 'round',
-    about: 'each voter in turn is made the leader, the one that leads now at last',
+    about: 'transfers leadership to each voter in turn, ending with the current leader',
     hitsLeader: false,
     nodesMin: 2,
     evidence: [ledByTarget],
@@ -61,24 +60,24 @@ const SHAPES: readonly NemesisShape[] = [
 ];
 
 /**
- * Has the leader hand over to others, through the store's own interface: nothing is broken, and clients
- * should hardly notice. The victims are those that are to lead.
+ * Transfers leadership through the store's admin API. Nothing fails, so clients should barely
+ * notice. The victims are the transfer targets.
  */
 export const transfer: Nemesis = {
   kind: 'transfer',
   requires: 'leadership',
-  about: 'has the leader hand over to another voter, or to all of them in turn',
+  about: 'transfers leadership to another voter, or to all voters in turn',
   band: { label: 'transfer', light: '#be185d', dark: '#f472b6' },
   shapes: SHAPES,
   inject,
-  // Whoever leads, leads rightly: there is nothing to undo.
+  // Any leader is valid, so there is nothing to undo.
   healAll: async () => {},
   check: ({ value }) => void nodesIn(transfer.kind, value, 'to'),
   named: ({ value }) => nodesIn(transfer.kind, value, 'to'),
 };
 
 async function inject(cluster: Cluster, { value }: ResolvedFault): Promise<Steered> {
-  const control = defined(cluster.leadership, 'a plan with transfer needs control of leadership');
+  const control = defined(cluster.leadership, 'the transfer fault requires leadership control');
   const targets = nodesIn(transfer.kind, value, 'to');
   const requests: AdminRequest[] = [];
   for (const to of requireKnown(cluster, transfer.kind, targets)) {
@@ -87,10 +86,10 @@ async function inject(cluster: Cluster, { value }: ResolvedFault): Promise<Steer
   return { requests, [Symbol.asyncDispose]: async () => {} };
 }
 
-/** @param to - in the order in which they are to lead */
+/** @param to - the targets, in transfer order */
 function handingOver(voters: readonly NodeId[], to: readonly NodeId[]): ResolvedFault {
   return {
-    // In the order of the nodes' names, so that two faults that do the same look the same.
+    // Sort by node order so that equivalent faults have equal values.
     victims: voters.filter((node) => to.includes(node)),
     leader: undefined,
     value: { to },

@@ -14,11 +14,11 @@ import type { SimNode } from './node.ts';
 import type { RangeNs } from './profile.ts';
 import type { Simulation } from './simulation.ts';
 
-/** What clients do: see `ConnectOptions`. */
+/** The options of a simulated client. See `ConnectOptions`. */
 export interface ClientKind {
   readonly model: string;
   readonly inSessions: boolean;
-  /** How many of its reads a lease may serve, 0 to 1; by default none. */
+  /** The fraction of reads that request lease consistency, from 0 (the default) to 1. */
   readonly leaseShare?: number;
 }
 
@@ -30,13 +30,13 @@ export interface SimClientParts {
   readonly latency: RangeNs;
   /** Draws the latency of each message. */
   readonly random: Random;
-  /** The other nodes: a client with a session asks them in turn for what this one did not answer. */
+  /** The nodes to which a session client retries, in turn, when `node` does not respond. */
   readonly others?: readonly SimNode[];
-  /** Of its sessions. */
+  /** The session expiry time. */
   readonly expiryMs?: number | undefined;
 }
 
-/** One client's connection to a simulated node. */
+/** Creates a client that is connected to a simulated node. */
 export function connectTo(
   parts: SimClientParts,
   { model, inSessions, leaseShare = 0 }: ClientKind,
@@ -46,7 +46,7 @@ export function connectTo(
   const consistency = (): Consistency =>
     leaseShare > 0 && choice.float() < leaseShare ? 'lease' : 'linearizable';
   const call = (invocation: Invocation): Call =>
-    defined(callOf(model, invocation), `the simulated store can ${invocation.f} as a ${model}`);
+    defined(callOf(model, invocation), `the simulated store supports ${invocation.f} for the ${model} model`);
   const attempt = (
     what: Call,
     stamp: SessionStamp | undefined,
@@ -76,7 +76,9 @@ export function connectTo(
   };
 }
 
-/** Asks the first node, and for the same number again the next one, round and round. */
+/**
+ * Sends a request to the first node, and each retry of the same sequence number to the next node.
+ */
 function makeAround(
   nodes: readonly SimNode[],
   attemptAt: (node: SimNode, ...asked: Parameters<Attempt>) => Promise<Attempted>,
@@ -88,7 +90,7 @@ function makeAround(
       stamp !== undefined && last?.id === stamp.id && last.sequence === stamp.sequence;
     tries = isAgain ? tries + 1 : 0;
     last = stamp;
-    const node = defined(nodes[tries % nodes.length], 'one of the nodes');
+    const node = defined(nodes[tries % nodes.length], 'the index selects a node');
     return attemptAt(node, call, stamp, deadlineNs);
   };
 }
@@ -99,13 +101,13 @@ function requestOf(
   consistency: () => Consistency,
 ): Request {
   if (call.type === 'read') return { ...call, consistency: consistency() };
-  // A client that goes on to a number has the answers to all before.
+  // A client uses a new sequence number only after it has received all earlier responses.
   const session =
     stamp === undefined ? {} : { session: { ...stamp, acknowledged: stamp.sequence } };
   return { ...call, ...session };
 }
 
-/** One request: it travels to the node, and its answer back, or not. */
+/** Sends one request with simulated latency. The request or its response may be lost. */
 function ask(
   { sim, node, latency, random }: SimClientParts,
   request: Request,

@@ -1,9 +1,8 @@
 import type { Signals } from '../../lib/processes/signals.ts';
 
 /**
- * A turn of the real event loop: where a simulation holds this thread, signals and output wait for it.
- *
- * @throws the reason of the signal once it is aborted; without a signal nothing
+ * Returns a function that yields to the real event loop, so that signals and output are handled
+ * while a simulation occupies this thread. The function throws once `signal` is aborted.
  */
 export function breath(signal?: AbortSignal): () => Promise<void> {
   return async () => {
@@ -12,7 +11,7 @@ export function breath(signal?: AbortSignal): () => Promise<void> {
   };
 }
 
-/** Undefined when a signal ended the work. Throws what it throws otherwise. */
+/** Returns the result of `work`, or undefined if a signal aborted it. */
 export async function unlessInterrupted<T>(
   { signal }: Signals,
   work: Promise<T>,

@@ -37,20 +37,22 @@ import {
 } from '../../sim/search/text.ts';
 import type { SimContext } from './sim.ts';
 
-/** A run that broke something. */
+/** A simulated run that violated an invariant. */
 export interface SimCase {
-  /** How it is asked for again. */
+  /** The seed or schedule that reproduces the run. Undefined for a corpus entry. */
   readonly name: { readonly seed: string } | { readonly schedule: string } | undefined;
   readonly scenario: Scenario;
   readonly violation: Violation;
 }
 
-/** Liveness is a bound that was not kept; everything else is a promise that was broken. */
+/**
+ * A liveness violation exits like a missed threshold. Every other violation is a safety violation.
+ */
 export function exitOfViolation({ invariant }: Violation): ExitCode {
   return invariant.startsWith('liveness') ? EXIT.thresholdBroken : EXIT.violation;
 }
 
-/** One run, in this thread, with its trace if that is asked for. */
+/** Runs one seed or schedule in this thread. */
 export async function simOne(context: SimContext, source: OneSource): Promise<ExitCode> {
   const { flags, plan, view, signals } = context;
   const name = source.type === 'seed' ? { seed: source.seed } : { schedule: source.file };
@@ -87,7 +89,7 @@ async function runOne(
   const scenario =
     source.type === 'schedule' ? source.scenario : drawScenario(source.seed, plan.constraints);
   const { durationNs } = scenario;
-  // A while after the last fault belongs to it as well.
+  // The run continues after the last fault, so the share can exceed 1.
   const onProgress = (ns: number): void =>
     view.doing(`${Math.round(ns / 1e9)} s simulated`, ns / durationNs);
   const { defect, trace } = plan;
@@ -100,7 +102,7 @@ async function runOne(
 }
 
 /**
- * Runs a scenario and writes its trace as it goes, over what the file held before.
+ * Runs a scenario and streams its trace to `file`, replacing any previous content.
  *
  * @throws UserError (`infrastructure`, GONG-E041)
  */
@@ -136,7 +138,7 @@ async function runTraced(
           try {
             writer.append(line);
           } catch (error) {
-            // A node would take what is thrown here for a failure of its own.
+            // A node would mistake an exception thrown here for its own failure.
             sim.fail(error instanceof Error ? error : new Error(String(error)));
           }
         },
@@ -148,21 +150,18 @@ async function runTraced(
   return run;
 }
 
-/** In place, not by a new file over it: it may be a link, a pipe or a device. */
+/** Truncates the file in place, because it may be a symlink, a pipe or a device. */
 function emptied(file: string): void {
   try {
     writeFileSync(file, '');
   } catch (cause) {
-    throw cannotWrite(file, cause, 'name a file that can be written');
+    throw cannotWrite(file, cause, 'pass a writable path');
   }
 }
 
 /**
- * Shrinks what failed, and writes all that one needs to look at it: `schedule.json` and `shrunk.json`
- * (both for `--schedule`), the trace and the history of the shrunk run. What failed is told also where
- * nothing can be written.
- *
- * @returns what is to be said of it
+ * Shrinks a failure, writes its files and prints it. The failure is reported even if the files
+ * cannot be written.
  */
 export async function tellFailure(context: SimContext, found: SimCase): Promise<ToldFailure> {
   const { flags, plan, view } = context;
@@ -174,7 +173,6 @@ export async function tellFailure(context: SimContext, found: SimCase): Promise<
     return NO_EVIDENCE;
   });
   const { schedule } = evidence;
-  // What failed again without a name is a run of the corpus.
   const corpus =
     schedule === null
       ? 'npx gong sim'
@@ -196,7 +194,12 @@ const NO_EVIDENCE: Evidence = {
   history: null,
 };
 
-/** @throws UserError (`infrastructure`, GONG-E041) */
+/**
+ * Shrinks a failure and writes `schedule.json`, `shrunk.json` (both valid for `--schedule`), and
+ * the trace and history of the shrunk run.
+ *
+ * @throws UserError (`infrastructure`, GONG-E041)
+ */
 async function writeEvidence(context: SimContext, found: SimCase): Promise<Evidence> {
   const { resultsDir } = context.flags;
   const { defect } = context.plan;
@@ -211,7 +214,8 @@ async function writeEvidence(context: SimContext, found: SimCase): Promise<Evide
     defect,
     file: at('trace.txt'),
     level: 'story',
-    // It is the evidence: who does not want to wait for it sends another signal.
+    // The first signal does not abort this run, since its trace is the evidence. A second signal
+    // does.
     breathe: breath(),
   });
   await writeHistory(at('history.jsonl'), run.history);
@@ -234,7 +238,7 @@ async function writeEvidence(context: SimContext, found: SimCase): Promise<Evide
 }
 
 /**
- * What clients did, for `gong check`.
+ * Writes the client history in the format that `gong check` reads.
  *
  * @throws UserError (`infrastructure`, GONG-E041)
  */
@@ -243,9 +247,10 @@ export async function writeHistory(file: string, history: readonly HistoryEvent[
 }
 
 /**
- * Undefined when nobody asked for it, or a signal came before there was anything.
+ * Shrinks a failure. Returns undefined with `--no-shrink`, or if a signal arrives before the first
+ * result.
  *
- * @param options - `defect`: the one that it failed with; by default the plan's
+ * @param options - `defect` overrides the planted bug of the plan
  */
 export async function shrunkOf(
   { plan, view, signals }: SimContext,

@@ -11,25 +11,25 @@ function refusal(flags: Partial<SimFlags>): UserError {
     if (error instanceof UserError) return error;
     throw error;
   }
-  throw new Error('it was taken');
+  throw new Error('the flags were accepted');
 }
 
-test('without a word about seeds, a hundred of them are run', () => {
+test('gong sim runs seeds 1 to 100 by default', () => {
   const { task, constraints, trace, isShrunk } = readSimFlags(FLAGS);
   expect(task).toEqual({ type: 'many', seeds: { from: 1, to: 100 } });
   expect(constraints).toEqual({ simTimeNs: undefined, nodes: undefined, workload: undefined });
   expect([trace, isShrunk]).toEqual([undefined, true]);
 });
 
-test('a duration without seeds goes on until it is over', () => {
+test('--duration without --seeds keeps running seeds until the time is up', () => {
   const { task, durationNs } = readSimFlags({ ...FLAGS, duration: '10m' });
   expect(durationNs).toBe(600e9);
   expect(task.type === 'many' && task.seeds.to).toBeGreaterThan(100_000);
 });
 
-test('a range names both of its ends', () => {
+test('a --seeds range includes both ends', () => {
   const { task } = readSimFlags({ ...FLAGS, seeds: '7..9', simTime: '120s', nodes: '5' });
-  if (task.type !== 'many') throw new Error(`it is ${task.type}`);
+  if (task.type !== 'many') throw new Error(`unexpected task type ${task.type}`);
   expect([...seedsOf(task.seeds)]).toEqual(['7', '8', '9']);
 });
 
@@ -53,19 +53,19 @@ test.each<[string, Partial<SimFlags>]>([
   ['GONG-E062', { nodes: '0' }],
   ['GONG-E062', { simTime: '0s' }],
   ['GONG-E062', { threads: '0' }],
-])('%s refuses %j', (code, flags) => {
+])('gong sim reports %s for the flags %j', (code, flags) => {
   const { kind, code: found, why, fix } = refusal(flags);
   expect({ kind, code: found }).toEqual({ kind: 'usage', code });
   expect([why, fix].every((text) => text.length > 0)).toBe(true);
 });
 
-test('a simulated day is taken, and remarked on', () => {
-  expect(remarkOnSim(readSimFlags({ ...FLAGS, simTime: '24h' }))).toContain('1 GiB an hour');
+test('a --sim-time of 24h is accepted with a memory warning', () => {
+  expect(remarkOnSim(readSimFlags({ ...FLAGS, simTime: '24h' }))).toContain('1 GiB');
   expect(remarkOnSim(readSimFlags({ ...FLAGS, simTime: '1h' }))).toBeUndefined();
   expect(remarkOnSim(readSimFlags(FLAGS))).toBeUndefined();
 });
 
-test('the command that shows a run again names all that the run depends on', () => {
+test('the reproduce command includes every flag that affects the run', () => {
   const plan = readSimFlags({
     ...FLAGS,
     seeds: '1..9',

@@ -9,7 +9,7 @@ import { usageError } from '../../lib/failure-message.ts';
 import { durationFlag, integerFlag, oneOf } from '../../experiments/run/flag-values.ts';
 import { workloads } from '../../../workloads/index.ts';
 
-/** The options of `gong sim` as the parser gives them. */
+/** The parsed command-line flags of `gong sim`. */
 export interface SimFlags {
   readonly seed?: string;
   readonly seeds?: string;
@@ -33,20 +33,19 @@ export interface SimFlags {
   readonly verbose?: boolean;
 }
 
-/** What is to be run. */
 export type SimTask =
-  /** One run, in full view. */
+  /** Runs one seed or schedule. */
   | { readonly type: 'one'; readonly source: OneSource }
-  /** Many, until one fails. */
+  /** Runs a range of seeds until one fails. */
   | { readonly type: 'many'; readonly seeds: SeedRange }
-  /** Every planted bug, until it is found. */
+  /** Searches for every planted bug. */
   | { readonly type: 'defects' };
 
 export type OneSource =
   | { readonly type: 'seed'; readonly seed: string }
   | { readonly type: 'schedule'; readonly file: string; readonly scenario: Scenario };
 
-/** Both ends included. */
+/** An inclusive range of seeds. */
 export interface SeedRange {
   readonly from: number;
   readonly to: number;
@@ -56,7 +55,7 @@ export interface SimPlan {
   readonly task: SimTask;
   readonly constraints: Constraints;
   readonly defect: string | undefined;
-  /** Wall time after which no other seed begins. */
+  /** The wall-clock time after which no further seed starts. */
   readonly durationNs: number | undefined;
   readonly threads: number;
   readonly trace: { readonly file: string; readonly level: TraceLevel } | undefined;
@@ -64,15 +63,15 @@ export interface SimPlan {
 }
 
 const SEEDS_DEFAULT: SeedRange = { from: 1, to: 100 };
-/** Where the time ends the search. */
+/** The range used with `--duration`, where the time limit ends the search. */
 const SEEDS_ENDLESS: SeedRange = { from: 1, to: 1_000_000 };
 const NODES = { min: 1, max: 7 };
-/** A run keeps its history in memory: about a gigabyte for an hour. */
+/** A run keeps its history in memory, about 1 GiB per simulated hour. */
 const SIM_TIME_NS_LONG = 3600 * SECOND;
 const THREADS = { min: 1, max: 256 };
 
 /**
- * Reads the flags, and the schedule that they name.
+ * Validates the flags and loads the schedule file, if any.
  *
  * @throws UserError (`usage`)
  */
@@ -81,8 +80,8 @@ export function readSimFlags(flags: SimFlags): SimPlan {
   if (workloads.get(workload ?? '')?.isolationBy === 'dependencies') {
     throw usageError({
       code: 'GONG-E506',
-      what: `gong sim cannot do --workload ${workload}`,
-      why: 'simulated runs are judged by linearizability, key by key',
+      what: `gong sim does not support --workload ${workload}`,
+      why: 'simulated runs are checked for per-key linearizability only',
       fix: `simulate --workload txn or bank, or use gong run --workload ${workload}`,
     });
   }
@@ -93,8 +92,8 @@ export function readSimFlags(flags: SimFlags): SimPlan {
   if (flags.trace !== undefined && task.type !== 'one') {
     throw usageError({
       code: 'GONG-E194',
-      what: '--trace does not go with several seeds',
-      why: 'a trace is the story of one run',
+      what: '--trace cannot be used with multiple seeds',
+      why: 'a trace records a single run',
       fix: 'pass --seed N, or a schedule with --schedule FILE',
     });
   }
@@ -122,12 +121,12 @@ export function readSimFlags(flags: SimFlags): SimPlan {
   };
 }
 
-/** What is possible and seldom meant, in a sentence; undefined for most. */
+/** Returns a warning if `--sim-time` is valid but unusually long. */
 export function remarkOnSim({ constraints }: Pick<SimPlan, 'constraints'>): string | undefined {
   const { simTimeNs = 0 } = constraints;
   return simTimeNs <= SIM_TIME_NS_LONG
     ? undefined
-    : 'each run keeps its history in memory, about 1 GiB an hour; more --seeds find more than a longer --sim-time';
+    : 'each run keeps its history in memory, about 1 GiB per hour; more --seeds find more bugs ' + 'than a longer --sim-time';
 }
 
 function taskOf(flags: SimFlags): SimTask {
@@ -141,18 +140,18 @@ function taskOf(flags: SimFlags): SimTask {
     const words = named.map(([word]) => word).join(' and ');
     throw usageError({
       code: 'GONG-E192',
-      what: `${words} do not go together`,
-      why: 'each says by itself what is to be run',
-      fix: `leave all but one of them out`,
+      what: `${words} cannot be used together`,
+      why: 'each of these flags selects what to run',
+      fix: 'pass only one of them',
     });
   }
   if (defects === true) {
     if (flags.defect !== undefined || named.length > 0) {
       throw usageError({
         code: 'GONG-E193',
-        what: '--defects does not go with --defect, --seed or --schedule',
-        why: 'it hunts every planted bug, over many seeds',
-        fix: 'leave the other out, or hunt one with --defect NAME --seeds 1..1000',
+        what: '--defects cannot be used with --defect, --seed or --schedule',
+        why: '--defects searches for every planted bug over many seeds',
+        fix: 'remove the other flag, or search for one bug with --defect NAME --seeds 1..1000',
       });
     }
     return { type: 'defects' };
@@ -162,9 +161,9 @@ function taskOf(flags: SimFlags): SimTask {
     if (given.some((flag) => flag !== undefined)) {
       throw usageError({
         code: 'GONG-E195',
-        what: '--nodes, --sim-time, --workload and --drift-beyond-bound do not go with --schedule',
-        why: 'a schedule holds everything that its run depends on',
-        fix: 'leave them out, or change the file',
+        what: '--nodes, --sim-time, --workload and --drift-beyond-bound cannot be used with --schedule',
+        why: 'a schedule file already defines all parameters of its run',
+        fix: 'remove these flags, or edit the file',
       });
     }
     const source = {
@@ -179,7 +178,7 @@ function taskOf(flags: SimFlags): SimTask {
   return { type: 'many', seeds: seedRange(seeds) ?? fallback };
 }
 
-/** `1..500`. @throws UserError (`usage`) GONG-E191 */
+/** Parses a range such as `1..500`. @throws UserError (`usage`, GONG-E191) */
 function seedRange(text: string | undefined): SeedRange | undefined {
   if (text === undefined) return undefined;
   const match = /^(\d{1,15})\.\.(\d{1,15})$/.exec(text);
@@ -188,17 +187,16 @@ function seedRange(text: string | undefined): SeedRange | undefined {
   throw usageError({
     code: 'GONG-E191',
     what: `--seeds ${text} is not a range of seeds`,
-    why: 'it takes two whole numbers with two dots between them, the smaller one first',
-    fix: 'for example --seeds 1..500; one seed alone is --seed 17',
+    why: 'the format is FROM..TO, with two integers and FROM not greater than TO',
+    fix: 'pass for example --seeds 1..500, or --seed 17 for a single seed',
   });
 }
 
-/** The seeds of a range, as texts. */
 export function* seedsOf({ from, to }: SeedRange): Generator<string> {
   for (let seed = from; seed <= to; seed++) yield String(seed);
 }
 
-/** What shows this run again, as one would type it. */
+/** Returns the command line that reproduces a run. */
 export function commandOf(
   what: { readonly seed: string } | { readonly schedule: string },
   { constraints, defect }: Pick<SimPlan, 'constraints' | 'defect'>,

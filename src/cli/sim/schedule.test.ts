@@ -19,7 +19,7 @@ const groups = [['n1', 'n2', 'n3', 'n4'], ['n5']];
 const cut = { kind: 'partition', shape: 'one', at: '2s', duration: '3s', nodes: ['n5'] };
 const kill = { kind: 'kill', shape: 'leader', at: '6s', duration: '1s' };
 
-test('gong sim runs the faults of a schedule for gong run, on the nodes that it names', async () => {
+test('gong sim injects the faults of a gong run schedule into the nodes that the schedule names', async () => {
   const scenario = readSimSchedule(written({ schema: 1, faults: [cut, kill] }));
   expect(scenario).toMatchObject({ nodes: 5, durationNs: 17 * SECOND });
   expect(scenario.faults).toMatchObject([
@@ -31,7 +31,7 @@ test('gong sim runs the faults of a schedule for gong run, on the nodes that it 
   expect(injected.map(({ resolved }) => resolved.victims.length)).toEqual([1, 1]);
 });
 
-test('gong sim takes what gong run recorded, line by line', () => {
+test('gong sim reads faults from the JSON Lines log of a gong run', () => {
   const record = {
     type: 'fault',
     outcome: 'injected',
@@ -59,16 +59,16 @@ test.for<[string, string | object, string, RegExp]>([
     'GONG-E196',
     /gong run/,
   ],
-  ['no fault', { schema: 1, faults: [{ ...cut, kind: 'fire' }] }, 'GONG-E196', /no such fault/],
-  ['no shape', { schema: 1, faults: [{ ...cut, shape: 'two' }] }, 'GONG-E157', /halves/],
-  ['no JSON', '{"faults":[', 'GONG-E157', /JSON/],
-])('gong sim refuses a schedule with %s', ([, content, code, why]) => {
+  ['an unknown fault kind', { schema: 1, faults: [{ ...cut, kind: 'fire' }] }, 'GONG-E196', /no such fault/],
+  ['an unknown shape', { schema: 1, faults: [{ ...cut, shape: 'two' }] }, 'GONG-E157', /halves/],
+  ['invalid JSON', '{"faults":[', 'GONG-E157', /JSON/],
+])('gong sim rejects a schedule with %s', ([, content, code, why]) => {
   expect(() => readSimSchedule(written(content))).toThrow(
     expect.objectContaining({ kind: 'usage', code, why: expect.stringMatching(why) as unknown }),
   );
 });
 
-test('gong run takes the faults of a simulated run, and names those that only a simulator can make', () => {
+test('gong run accepts the schedule of a simulated run, but rejects simulator-only faults by name', () => {
   const drawn = drawScenario('1', { nodes: 5 });
   const at = { durationNs: 3 * SECOND, seed: 's' };
   const what = { type: 'nemesis', kind: 'partition', shape: 'one' };

@@ -20,15 +20,15 @@ import { readTextFile } from '../../results/text-file.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { SIM } from '../../experiments/run/clusters.ts';
 
-/** Machines and clients of a schedule that does not say them are those of this seed. */
+/** The seed that supplies the machines and clients for a schedule that has only faults. */
 const SEED = '1';
 const NODES_MIN = 3;
-/** For what the last fault may bring about. */
+/** The time that a run continues after its last fault, to observe the consequences. */
 const RECOVERY_NS = 10 * SECOND;
 
 /**
- * Reads what `--schedule` names: a file that `gong sim` wrote, which holds all of a run, or the faults of a
- * `gong run`, in any of its forms.
+ * Reads a `--schedule` file: either a complete scenario written by `gong sim`, or the faults of a
+ * `gong run` in any supported format.
  *
  * @throws UserError (`usage`)
  */
@@ -50,7 +50,10 @@ export function readSimSchedule(file: string): Scenario {
   });
 }
 
-/** Whatever is nothing at all is missed as a scenario. */
+/**
+ * Returns whether the path holds the faults of a `gong run`. A missing file is left to the scenario
+ * reader to report.
+ */
 function isOfRun(file: string): boolean {
   if (existsSync(path.join(file, 'manifest.json'))) return true;
   if (statSync(file, { throwIfNoEntry: false })?.isFile() !== true) return false;
@@ -61,19 +64,19 @@ function isOfRun(file: string): boolean {
       typeof value === 'object' && value !== null && !('profile' in value) && !isSimulated(value)
     );
   } catch {
-    // A log has an object on each line.
+    // A log such as cluster.jsonl has one object per line.
     return /^\s*\{.*\}\s*\n\s*\{/.test(text);
   }
 }
 
-/** Nodes of a run are called n1, n2, …: there were at least as many as the highest number says. */
+/** Infers the cluster size from the highest node name (n1, n2, …) in the faults. */
 function nodesNamed(faults: readonly ScheduledFault[]): number {
   const named = JSON.stringify(faults.map(({ victims, value }) => [victims, value]));
   const numbers = [...named.matchAll(/\bn(\d+)\b/g)].map(([, number]) => Number(number));
   return Math.max(NODES_MIN, ...numbers);
 }
 
-/** What a fault hits, where the file says so. */
+/** Returns the fixed victims and value of a fault, if the file names victims. */
 function pinned(
   { kind, shape, victims, value, seed = SEED }: ScheduledFault,
   { nodes }: Scenario,
@@ -85,17 +88,17 @@ function pinned(
   return said === undefined ? {} : { pinned: { victims, value: said } };
 }
 
-/** @throws UserError (`usage`, GONG-E196) for what happens to real nodes only */
+/** @throws UserError (`usage`, GONG-E196) if the simulator does not support the fault */
 function refuseUnknown({ place, kind, shape }: ScheduledFault): void {
   const nemesis = nemeses.get(kind);
   if (nemesis !== undefined && SIM.capabilities.has(nemesis.requires)) return;
   throw usageError({
     code: 'GONG-E196',
-    what: `${place}: the simulator has no fault ${kind}:${shape}`,
+    what: `${place}: the simulator does not support the fault ${kind}:${shape}`,
     why:
       nemesis === undefined
-        ? 'there is no such fault at all'
-        : 'it is something that gong run does',
-    fix: `remove it from the file; gong nemeses lists those with "sim"`,
+        ? 'there is no such fault'
+        : 'only gong run can inject this fault',
+    fix: 'remove it from the file; gong nemeses marks the supported faults with "sim"',
   });
 }

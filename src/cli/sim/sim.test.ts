@@ -29,7 +29,9 @@ function sim(directory: string, ...args: readonly string[]) {
   return gong('sim', ...args, '--results-dir', directory);
 }
 
-/** Sends a signal as soon as something is there. @returns how it ended */
+/**
+ * Runs `gong sim`, sends a signal once `when` returns true, and returns the output and exit status.
+ */
 async function interrupted(
   directory: string,
   args: readonly string[],
@@ -47,7 +49,7 @@ async function interrupted(
   return { ...said, status };
 }
 
-test('a planted bug ends with 1, and leaves the schedule, the shrunk one, the trace and the history', () => {
+test('gong sim exits with 1 on a planted bug and writes the schedule, shrunk schedule, trace and history', () => {
   using here = mkdtempDisposableSync(join(tmpdir(), 'gong-'));
   const args = ['--defect', 'acknowledge-before-fsync', '--sim-time', '20s'];
   const found = sim(here.path, '--seeds', '1..50', ...args, '--json');
@@ -62,7 +64,7 @@ test('a planted bug ends with 1, and leaves the schedule, the shrunk one, the tr
   expect(history).toBe(join(directory, 'history.jsonl'));
   expect(again).toContain('--sim-time 20s');
 
-  // It is no run: `latest` points at runs, `gong ls` lists them.
+  // A simulation is not stored as a run, so neither `latest` nor `gong ls` refers to it.
   expect(readdirSync(here.path)).toEqual(['sim']);
   expect(gong('ls', '--results-dir', here.path, '--json').stdout).toContain('"total":0');
 
@@ -70,12 +72,12 @@ test('a planted bug ends with 1, and leaves the schedule, the shrunk one, the tr
   expect(replayed.status, replayed.stderr).toBe(1);
   expect(replayed.stdout).toContain(`BROKEN  ${violation.invariant}`);
 
-  // The same schedule breaks nothing where nothing is planted.
+  // Without the planted bug, the same schedule passes.
   const clean = sim(here.path, '--schedule', shrunk.file, '--json');
   expect(JSON.parse(clean.stdout).failure).toBeNull();
 });
 
-test('the same seed is traced twice in the same bytes, and over what the file held', () => {
+test('the same seed writes a byte-identical trace and overwrites an existing file', () => {
   using here = mkdtempDisposableSync(join(tmpdir(), 'gong-'));
   const traced = (name: string): string => {
     const file = join(here.path, name);
@@ -90,24 +92,24 @@ test('the same seed is traced twice in the same bytes, and over what the file he
   expect(traced('b')).toBe(first);
 });
 
-test('seeds without a failure end with 0 and say what was met', () => {
+test('a search without failures exits with 0 and prints its coverage', () => {
   using here = mkdtempDisposableSync(join(tmpdir(), 'gong-'));
   const run = sim(here.path, '--seeds', '1..3', '--sim-time', '5s', '--threads', '1');
   expect(run.status, run.stderr).toBe(0);
   expect(run.stdout).toMatch(/^3 seeds /);
-  expect(run.stdout).toMatch(/coverage {2}\d+ of \d+ counters were met; never /);
+  expect(run.stdout).toMatch(/coverage {2}\d+ of \d+ counters /);
   expect(run.stdout).toContain('NOTHING BROKEN');
   expect(readdirSync(here.path)).toEqual([]);
 });
 
-test('what cannot be is refused with 64 before anything runs', () => {
+test('gong sim exits with 64 on invalid flags before it runs anything', () => {
   using here = mkdtempDisposableSync(join(tmpdir(), 'gong-'));
   const run = sim(here.path, '--seeds', '1..3', '--trace', 'x');
   expect([run.status, run.stdout]).toEqual([64, '']);
   expect(run.stderr).toMatch(/^GONG-E194 .*\n {2}why .*\n {2}fix /);
 });
 
-test('the history of a simulated run is one that gong check judges in the same way', async () => {
+test('gong check gives the same verdict as the simulator on a simulated history', async () => {
   using here = mkdtempDisposableSync(join(tmpdir(), 'gong-'));
   const { history, verdict } = await runSeed(
     '183',
@@ -125,7 +127,7 @@ test('the history of a simulated run is one that gong check judges in the same w
 test.each<[NodeJS.Signals, number]>([
   ['SIGINT', 130],
   ['SIGTERM', 143],
-])('%s ends one long run at once, with %i and a document', async (by, code) => {
+])('%s stops a long simulation immediately with exit code %i and a JSON result', async (by, code) => {
   using here = mkdtempDisposableSync(join(tmpdir(), 'gong-'));
   const trace = join(here.path, 'trace.txt');
   const args = ['--seed', '5', '--sim-time', '1h', '--trace', trace, '--json'];
@@ -136,7 +138,7 @@ test.each<[NodeJS.Signals, number]>([
   expect(readdirSync(here.path)).toEqual(['trace.txt']);
 });
 
-test('a signal while a failure is shrunk ends the search with what it has', async () => {
+test('a signal during shrinking still reports the failure and writes its trace', async () => {
   using here = mkdtempDisposableSync(join(tmpdir(), 'gong-'));
   const sims = join(here.path, 'sim');
   const hasBegun = (): boolean =>
@@ -160,7 +162,7 @@ test('a signal while a failure is shrunk ends the search with what it has', asyn
   expect(failure.shrunk === null || failure.shrunk.tried < 1000).toBe(true);
 });
 
-test('a trace goes into what is there, a link or a pipe, and not over it', () => {
+test('--trace writes through a symlink instead of replacing it', () => {
   using here = mkdtempDisposableSync(join(tmpdir(), 'gong-'));
   const [file, link] = [join(here.path, 'file'), join(here.path, 'link')];
   writeFileSync(file, 'old');
@@ -171,7 +173,7 @@ test('a trace goes into what is there, a link or a pipe, and not over it', () =>
   expect(readFileSync(file, 'utf8')).toMatch(/^gong-trace /);
 });
 
-test('a failure is told, and its code stands, where nothing can be written', () => {
+test('gong sim reports a failure and exits with 1 even if the results directory is not writable', () => {
   using here = mkdtempDisposableSync(join(tmpdir(), 'gong-'));
   const file = join(here.path, 'file');
   writeFileSync(file, '');
@@ -185,9 +187,9 @@ test('a failure is told, and its code stands, where nothing can be written', () 
   expect(failure).toMatchObject({ seed: '6', directory: null, trace: null, shrunk: null });
 });
 
-test.runIf(existsSync('/dev/full'))('a trace that finds no space ends the run with 75', () => {
+test.runIf(existsSync('/dev/full'))("gong sim exits with 75 if the trace file's disk is full", () => {
   using here = mkdtempDisposableSync(join(tmpdir(), 'gong-'));
   const run = sim(here.path, '--seed', '5', '--sim-time', '5s', '--trace', '/dev/full');
   expect(run.status, run.stderr).toBe(75);
-  expect(run.stderr).toMatch(/^GONG-E041 {2}cannot write \/dev\/full/);
+  expect(run.stderr).toMatch(/^GONG-E041 .*\/dev\/full/);
 });

@@ -34,10 +34,9 @@ import { onSignals, type Signals } from '../../lib/processes/signals.ts';
 
 export type { SimFlags } from './flags.ts';
 
-/** From so many seeds on, a counter of coverage that is still zero fails: what it counts was not tested. */
+/** With at least this many seeds, a coverage counter that is still zero fails the search. */
 const COVERAGE_SEEDS = 1000;
 
-/** What every part of the verb works with. */
 export interface SimContext {
   readonly flags: SimFlags;
   readonly plan: SimPlan;
@@ -46,16 +45,16 @@ export interface SimContext {
 }
 
 /**
- * `gong sim`: the reference node in simulated time, many seeds or one.
+ * Runs `gong sim`, which tests the reference node in simulated time.
  *
- * @returns 1 when an invariant broke or a history is not linearizable, 3 when only liveness was missed,
- *   2 when a history was given up, 5 when a thousand seeds never met something that they are for
+ * @returns 1 for a violated invariant or a non-linearizable history, 3 for a liveness violation
+ *   only, 2 if a history check gave up, 5 if a coverage counter is still zero after 1,000 seeds
  * @throws UserError (`usage`)
  */
 export async function simVerb(flags: SimFlags): Promise<ExitCode> {
   const plan = readSimFlags(flags);
   const view = makeSimView(process.stderr, flags);
-  using signals = onSignals('what came to its end so far counts', (text) => view.say(text));
+  using signals = onSignals('reporting the runs that have finished', (text) => view.say(text));
   const context: SimContext = { flags, plan, view, signals };
   const remark = remarkOnSim(plan);
   if (remark !== undefined) view.say(`note  ${remark}\n`);
@@ -85,7 +84,7 @@ async function perform(context: SimContext, task: SimPlan['task']): Promise<Exit
 async function simMany(context: SimContext, seeds: SeedRange): Promise<ExitCode> {
   const { flags, plan, view, signals } = context;
   const { defect, constraints, threads, durationNs: budgetNs } = plan;
-  // What once failed comes first; with a planted bug something else is looked for.
+  // Seeds that failed before run first, unless the search is for a planted bug.
   const hasCorpus = defect === undefined && flags.corpus !== false;
   const corpus = hasCorpus ? await runOldFailures(context) : undefined;
   const old = corpus?.failure;
@@ -141,14 +140,16 @@ function runOldFailures({ view, signals }: SimContext): Promise<CorpusResult> {
   return runCorpus({
     entries,
     signal: signals.signal,
-    onRun: () => view.doing('what once failed runs again', begun++ / entries.length),
+    onRun: () => view.doing('running the regression corpus', begun++ / entries.length),
   });
 }
 
-/** So much is tried for each planted bug, where there are forty of them. */
+/** A smaller shrink budget per bug, since there are about forty planted bugs. */
 const DEFECT_SHRINK_BUDGET: ShrinkBudget = { ...SHRINK_BUDGET, tries: 4000 };
 
-/** Every planted bug by itself: a search that does not find one finds too little. */
+/**
+ * Searches for each planted bug in turn. A bug that is not found shows that the search is too weak.
+ */
 async function simDefects(context: SimContext): Promise<ExitCode> {
   const { flags, plan, view, signals } = context;
   const { constraints, threads, durationNs } = plan;
@@ -163,7 +164,7 @@ async function simDefects(context: SimContext): Promise<ExitCode> {
       onProgress: (progress) =>
         view.progress(progress, { share: rows.length / DEFECTS.size, what: defect.name }),
     });
-    // What nobody looked for to the end is not missing.
+    // An interrupted search does not count as a missed bug.
     if (hunted.found === undefined && hunted.isInterrupted) break;
     const shrunk =
       hunted.found === undefined

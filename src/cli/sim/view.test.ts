@@ -6,7 +6,7 @@ import { FakeTerminal } from '../../dev/testing/fake-terminal.ts';
 
 const HUNT = { done: 25, simulatedNs: 1500 * SECOND, wallNs: 10 * SECOND };
 
-test('a hunt has a bar on a terminal: of its seeds, or of its time', () => {
+test('a search shows a progress bar on a terminal, with or without a known seed count', () => {
   for (const [seeds, text] of [
     [100, '25 of 100 seeds'],
     [undefined, '25 seeds'],
@@ -20,7 +20,7 @@ test('a hunt has a bar on a terminal: of its seeds, or of its time', () => {
   }
 });
 
-test('one run has a bar of its simulated time; what has no known end has none', () => {
+test('a status line has a progress bar only if its completed fraction is known', () => {
   const terminal = new FakeTerminal(80);
   makeSimView(terminal).doing('30 s simulated', 0.5);
   expect(terminal.shown).toBe(`  ${bar(0.5, 24)}  30 s simulated`);
@@ -29,7 +29,7 @@ test('one run has a bar of its simulated time; what has no known end has none', 
   expect(other.shown).toBe('  shrinking');
 });
 
-test('with --json nothing is drawn in place', () => {
+test('with --json the view prints no progress bar', () => {
   const terminal = new FakeTerminal(80);
   const view = makeSimView(terminal, { json: true });
   view.say('note\n');

@@ -4,31 +4,38 @@ import { formatDuration, MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { bar, isLive, LiveBlock, type Screen } from '../../report/text/live-block.ts';
 
 const BAR_COLUMNS = 24;
-/** Between two looks at the progress on a terminal, and elsewhere. */
+/**
+ * The interval between progress updates on a terminal (`DRAW_NS`) and in other output (`LINE_NS`).
+ */
 const DRAW_NS = 200 * MILLISECOND;
 const LINE_NS = 10 * SECOND;
 
 export interface HuntExtent {
-  /** How much is done, from 0 to 1. */
+  /** The completed fraction, from 0 to 1. */
   readonly share: number;
-  /** How many seeds there are; undefined where something else ends it. */
+  /** The total number of seeds. Undefined if a time limit or a finding ends the search. */
   readonly seeds?: number | undefined;
-  /** What is hunted, where it is not everything. */
+  /** The planted bug being searched for, if any. */
   readonly what?: string;
 }
 
-/** What a person sees while simulations run. */
+/** The progress display of `gong sim`. */
 export interface SimView {
-  /** A message that stays. */
+  /** Prints a permanent message. */
   say(text: string): void;
-  /** How far a hunt is. */
+  /** Shows the progress of a seed search. */
   progress(progress: HuntProgress, of: HuntExtent): void;
-  /** What else goes on: one line, replaced by the next. @param share - how much of it is done, where that is known */
+  /**
+   * Shows a status line that the next one replaces. @param share - the completed fraction, if known
+   */
   doing(line: string, share?: number): void;
   close(): void;
 }
 
-/** A line that is drawn in place on a terminal; plain lines now and then everywhere else, and with `--json`. */
+/**
+ * Creates a view that redraws one line on a terminal. Elsewhere, and with `--json`, it prints a
+ * plain line periodically.
+ */
 export function makeSimView(
   stream: Screen & Pick<WriteStream, 'isTTY'>,
   flags: { readonly json?: boolean } = {},
@@ -40,7 +47,7 @@ export function makeSimView(
     if (nowNs - shownNs < (block === undefined ? LINE_NS : DRAW_NS)) return false;
     const isFirst = shownNs === -Infinity;
     shownNs = nowNs;
-    // What is over in a moment needs no line of progress.
+    // Skip the first plain line, so that a short run prints no progress.
     return block !== undefined || !isFirst;
   };
   const show = (line: string, share?: number): void => {
