@@ -37,9 +37,9 @@ import type { Simulation } from './simulation.ts';
 import { leadershipOf, membershipOf } from './steering.ts';
 
 export interface SimClusterOptions {
-  /** Of the nodes that the cluster begins with. */
+  /** The number of initial members. */
   readonly size: number;
-  /** So many more start empty, members of nothing; by default none. */
+  /** The number of extra nodes that start empty and outside the cluster. Defaults to 0. */
   readonly spares?: number | undefined;
   readonly profile: SimProfile;
   readonly rules: Rules;
@@ -47,9 +47,9 @@ export interface SimClusterOptions {
   readonly observers: readonly SimObserver[];
 }
 
-/** A cluster of real drivers in simulated time. Nodes that stop by themselves are started again. */
+/** A cluster of real Raft drivers in simulated time. A node that fails on its own is restarted. */
 export class SimCluster implements Cluster {
-  /** All of them, members or not: those that the cluster begins with, then spares. */
+  /** All nodes: the initial members, then the spares. */
   readonly nodes: readonly Name[];
   readonly profile: SimProfile;
   readonly network: SimNetwork;
@@ -60,22 +60,22 @@ export class SimCluster implements Cluster {
   readonly leadership: LeadershipControl;
   readonly #sim: Simulation;
   readonly #nodes = new Map<string, SimNode>();
-  /** Whose disks no longer hold what they were told to hold. */
+  /** The nodes whose synced data was corrupted. */
   readonly damaged: Set<NodeId> = new Set<NodeId>();
-  /** Who lost its directory last. */
+  /** The node that most recently lost its data directory. */
   #forgetful: NodeId | undefined;
   readonly #exits: ((exit: UnexpectedExit) => void)[] = [];
   readonly #elected = new Set<(node: NodeId) => void>();
   readonly #voted = new Set<(node: NodeId) => void>();
   readonly #changing = new Set<(node: NodeId) => void>();
   readonly #snapshotReads = new Set<(node: NodeId, name: string) => void>();
-  /** The term in which a node was seen to lead last. */
+  /** The last term in which each node was leader. */
   readonly #ledTerms = new Map<NodeId, number>();
   #clients = 0;
-  /** In force at the last leader of the highest term, while it led. */
+  /** The last configuration seen at the leader of the highest term. */
   #configuration: Configuration;
   #newestTerm = 0;
-  /** Somebody has asked for other members. */
+  /** Whether a membership change has been requested. */
   #hasChanged = false;
 
   constructor(sim: Simulation, options: SimClusterOptions) {
@@ -103,7 +103,8 @@ export class SimCluster implements Cluster {
           }
           if (term >= this.#newestTerm) {
             this.#newestTerm = term;
-            // Another object means another change: each node has its own of the same members.
+            // Observers treat a new object as a change, and each node has its own copy of the same
+            // members.
             if (!hasSameMembers(configuration, this.#configuration)) {
               this.#configuration = configuration;
             }
@@ -176,31 +177,34 @@ export class SimCluster implements Cluster {
     };
   }
 
-  /** Starts whoever is down. */
+  /** Starts every node that is down. */
   startAll(): void {
     for (const node of this.#nodes.values()) node.start();
   }
 
   node(id: string): SimNode {
-    return defined(this.#nodes.get(id), () => `there is a node ${id}`);
+    return defined(this.#nodes.get(id), () => `node ${id} exists`);
   }
 
-  /** What nodes that run say of themselves. */
+  /** Returns the statuses of the running nodes. */
   statuses(): readonly DriverStatus[] {
     return this.nodes.flatMap((id) => this.node(id).status() ?? []);
   }
 
   /**
-   * Whether what a disk holds may be damaged: of what a majority has lost nothing can be promised, so
-   * only a minority of disks is ever damaged; and none where other members were asked for, of whom it
-   * could be a majority.
+   * Returns whether a node's disk may be corrupted. Raft guarantees nothing once a majority has
+   * lost data, so only a minority is ever damaged. After a membership change no new disk is
+   * damaged, since the damaged nodes could form a majority of the new members.
    */
   mayDamage(node: NodeId): boolean {
     if (this.damaged.has(node)) return true;
     return !this.#hasChanged && this.canBear([...this.unfit, node]);
   }
 
-  /** Who elects nobody, though it may run: its disk is damaged, or was lost and is not up to date again. */
+  /**
+   * The nodes that cannot vote even if they run: their disk is damaged, or was lost and has not
+   * caught up.
+   */
   get unfit(): readonly NodeId[] {
     const forgetful = this.#forgetful;
     const isBack = forgetful === undefined || isUpToDate(this.node(forgetful).disk);
@@ -208,9 +212,10 @@ export class SimCluster implements Cluster {
   }
 
   /**
-   * Whether a node may lose its directory. Of a second loss nothing is promised: so all must be up to date, and
-   * a quorum be left. Nor is it where other members were asked for, whom an empty directory does not name;
-   * nor while somebody may lead of whom not all have heard: the vote for him would be forgotten.
+   * Returns whether a node may lose its data directory. Raft guarantees nothing after a second
+   * loss, so all nodes must be up to date and a quorum must remain. The membership must be
+   * unchanged, since an empty directory does not record it. All nodes must know the newest leader's
+   * term, or the vote for that leader would be forgotten.
    */
   mayForget(node: NodeId): boolean {
     if (this.#hasChanged || !this.canBear([...this.damaged, node])) return false;
@@ -218,32 +223,32 @@ export class SimCluster implements Cluster {
     return isHeard && this.nodes.every((one) => isUpToDate(this.node(one).disk));
   }
 
-  /** A node that is down loses its directory. */
+  /** Erases the data directory of a stopped node. */
   forget(node: NodeId): void {
     this.#forgetful = node;
     this.node(node).disk.erase();
   }
 
-  /** True when those who vote now decide also without these. */
+  /** Returns whether the current voters have a quorum without the `lost` nodes. */
   canBear(lost: readonly NodeId[]): boolean {
     return hasQuorum(this.#configuration, (voter) => !lost.includes(voter));
   }
 
-  /** Simulated. */
+  /** Sleeps in simulated time. */
   sleep(ns: number): Promise<void> {
     return this.#sim.sleep(ns);
   }
 
-  /** Of who leads in the highest term, or led last in it. */
+  /** The last configuration seen at the leader of the highest term. */
   get configuration(): Configuration {
     return this.#configuration;
   }
 
   /**
-   * Asks a node for other voters.
+   * Sends a membership change request to a node.
    *
-   * @param random - draws how long the request and its answer travel
-   * @returns what it answered; `lost` when it did not within `deadlineNs`, or went down
+   * @param random - draws the latency of the request and the response
+   * @returns the response, or `lost` if the node went down or `deadlineNs` passed
    */
   changeMembers(
     via: Name,
@@ -268,7 +273,7 @@ export class SimCluster implements Cluster {
     });
   }
 
-  /** Who leads the highest term, by its own word. */
+  /** The node that reports itself as leader in the highest term. */
   get leader(): NodeId | undefined {
     let leader: DriverStatus | undefined;
     for (const status of this.statuses()) {
@@ -279,35 +284,29 @@ export class SimCluster implements Cluster {
   }
 
   /**
-   * @param listener - called in the step in which a node becomes a leader, before anything is done about it
-   * @returns what ends it
+   * Calls `listener` when a node becomes leader, before the step's output is processed. Returns an
+   * unsubscribe function.
    */
   onElected(listener: (node: NodeId) => void): () => void {
     this.#elected.add(listener);
     return () => void this.#elected.delete(listener);
   }
 
-  /**
-   * @param listener - called in the step in which a node gives its vote, before anything is done about it
-   * @returns what ends it
-   */
+  /** Like `onElected`, for the step in which a node grants its vote. */
   onVoted(listener: (node: NodeId) => void): () => void {
     this.#voted.add(listener);
     return () => void this.#voted.delete(listener);
   }
 
-  /**
-   * @param listener - called in the step in which a leader lets other members vote, before anything is done about it
-   * @returns what ends it
-   */
+  /** Like `onElected`, for the step in which a leader appends a joint configuration. */
   onChanging(listener: (node: NodeId) => void): () => void {
     this.#changing.add(listener);
     return () => void this.#changing.delete(listener);
   }
 
   /**
-   * @param listener - called when a node asks its disk for a part of this snapshot, before it is read
-   * @returns what ends it
+   * Calls `listener` just before a node reads a chunk of a snapshot file. Returns an unsubscribe
+   * function.
    */
   onSnapshotRead(listener: (node: NodeId, name: string) => void): () => void {
     this.#snapshotReads.add(listener);
@@ -324,8 +323,8 @@ export class SimCluster implements Cluster {
   }
 
   /**
-   * @param stream - names its random numbers; by default the how-manieth connection it is
-   * @param kind - what it does; by default it reads and writes registers
+   * @param stream - the label of the client's PRNG stream; defaults to the connection number
+   * @param kind - defaults to a register client
    */
   connect(
     node: Name,
@@ -354,11 +353,11 @@ export class SimCluster implements Cluster {
     this.#exits.push(listener);
   }
 
-  /** Nothing runs but in the simulation's own time. */
+  /** A simulated cluster holds no real resources. */
   async [Symbol.asyncDispose](): Promise<void> {}
 }
 
-/** Each names itself first, as nodes do that are told of their peers. */
+/** Lists the node itself first, like a real node that is configured with its peers. */
 function toldTo(node: NodeId, { voters }: Configuration): Configuration {
   return makeConfiguration([node, ...voters.filter((voter) => voter !== node)]);
 }

@@ -1,9 +1,9 @@
-/** What happens at an instant. */
+/** A callback that runs at a simulated time. */
 export type Action = () => void;
 
 /**
- * A binary heap of actions by time; of equal times, first come first. Parallel arrays, so that an
- * event costs no object of its own.
+ * A binary heap of actions ordered by time, then by insertion order. Parallel arrays avoid
+ * allocating an object per event.
  */
 export class EventQueue {
   readonly #times: number[] = [];
@@ -15,7 +15,7 @@ export class EventQueue {
     return this.#times.length;
   }
 
-  /** Infinity when there is none. */
+  /** The time of the next event, or Infinity if the queue is empty. */
   get nextNs(): number {
     return this.#times[0] ?? Infinity;
   }
@@ -28,7 +28,7 @@ export class EventQueue {
     this.#actions.push(action);
     while (at > 0) {
       const parent = (at - 1) >> 1;
-      // A newcomer goes behind all of its own time.
+      // A new event goes after all existing events with the same time.
       if (atNs >= (this.#times[parent] as number)) break;
       this.#move(parent, at);
       at = parent;
@@ -36,7 +36,7 @@ export class EventQueue {
     this.#put(at, atNs, order, action);
   }
 
-  /** The first one; there must be one. */
+  /** Removes and returns the earliest action. The queue must not be empty. */
   take(): Action {
     const first = this.#actions[0] as Action;
     const time = this.#times.pop() as number;
@@ -46,7 +46,7 @@ export class EventQueue {
     return first;
   }
 
-  /** Puts an entry where the root was taken away. */
+  /** Sifts an entry down from the vacated root. */
   #sink(time: number, order: number, action: Action): void {
     const size = this.#times.length;
     let at = 0;

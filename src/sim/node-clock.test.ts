@@ -4,7 +4,7 @@ import { makeRandom } from '../lib/prng.ts';
 import { NodeClock } from './node-clock.ts';
 import { Simulation } from './simulation.ts';
 
-test('a clock that drifts gains what its rate says, and drifts add up until they end', async () => {
+test('the drifts of a node clock add up until each one is removed', async () => {
   const sim = new Simulation('drift');
   const clock = new NodeClock(sim, 5 * SECOND);
   const pass = (ns: number) => sim.drive(sim.sleep(ns));
@@ -23,7 +23,7 @@ test('a clock that drifts gains what its rate says, and drifts add up until they
   expect(clock.now()).toBe(27 * SECOND + 2_000_000);
 });
 
-test('a clock never goes back, and always comes to the instant that it names, whatever happens to it', async () => {
+test('a node clock stays monotonic and reaches the predicted time under any drifts and jumps', async () => {
   for (let seed = 1; seed <= 50; seed++) {
     const random = makeRandom(`clock/${seed}`);
     const sim = new Simulation(String(seed));
@@ -43,12 +43,12 @@ test('a clock never goes back, and always comes to the instant that it names, wh
   }
 });
 
-test('a clock does not jump back', () => {
+test('a node clock rejects a backward jump', () => {
   const clock = new NodeClock(new Simulation('back'), 0);
   expect(() => clock.jump(-1)).toThrow('does not jump back');
 });
 
-test('a clock with a bound is never more wrong, whatever drifts add up to, and does not jump', async () => {
+test('a bounded node clock limits its total drift and rejects jumps', async () => {
   const sim = new Simulation('bound');
   const clock = new NodeClock(sim, 0, 1000);
   clock.drift(-700);

@@ -2,12 +2,12 @@ import { assert } from '../lib/assert.ts';
 import type { Simulation } from './simulation.ts';
 
 /**
- * The monotonic clock of one machine: runs a little fast or slow, and jumps ahead, never back. It
- * goes on while a node is down: the machine is not.
+ * The monotonic clock of one machine. It may drift and jump ahead, but never goes back. It keeps
+ * running while the node's process is down.
  */
 export class NodeClock {
   readonly #sim: Simulation;
-  /** Where both clocks stood when the rate was last changed. */
+  /** The simulation time and the local time at the last rate change. */
   #simNs = 0;
   #localNs: number;
   readonly #drifts = new Set<{ readonly partsPerMillion: number }>();
@@ -15,8 +15,8 @@ export class NodeClock {
   readonly #boundPpm: number;
 
   /**
-   * @param originNs - what it shows at the beginning: any origin is right
-   * @param boundPpm - it never runs more wrong, whatever drifts add up to; by default there is no bound
+   * @param originNs - the initial reading, which is arbitrary
+   * @param boundPpm - the limit on the total drift; unbounded by default
    */
   constructor(sim: Simulation, originNs: number, boundPpm: number = Infinity) {
     this.#sim = sim;
@@ -28,20 +28,22 @@ export class NodeClock {
     return this.#at(this.#sim.now());
   }
 
-  /** The first instant of the simulation, not before now, at which this clock shows `localNs` or later. */
+  /**
+   * Returns the earliest simulation time, not before now, at which this clock reaches `localNs`.
+   */
   instantOf(localNs: number): number {
     const aheadNs = Math.ceil((localNs - this.#localNs) / this.#rate);
     let atNs = Math.max(this.#sim.now(), this.#simNs + Math.max(0, aheadNs));
-    // What was divided and multiplied again may miss by a nanosecond.
+    // Rounding may leave the result a nanosecond short.
     while (this.#at(atNs) < localNs) atNs += 1;
     return atNs;
   }
 
   /**
-   * Drifts add up; the clock never gets slower than a tenth of the simulation's.
+   * Adds a drift and returns a function that removes it. Drifts add up, but the clock never runs
+   * slower than a tenth of simulation time.
    *
-   * @param partsPerMillion - how much faster than the simulation's
-   * @returns what ends it
+   * @param partsPerMillion - positive for a fast clock
    */
   drift(partsPerMillion: number): () => void {
     const drift = { partsPerMillion };
@@ -52,10 +54,9 @@ export class NodeClock {
     };
   }
 
-  /** @param aheadNs - not negative: it is monotonic */
   jump(aheadNs: number): void {
     assert(aheadNs >= 0, 'a monotonic clock does not jump back');
-    assert(this.#boundPpm === Infinity, 'a clock whose error is bounded does not jump');
+    assert(this.#boundPpm === Infinity, 'a clock with a drift bound does not jump');
     this.#localNs += aheadNs;
   }
 

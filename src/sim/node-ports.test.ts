@@ -3,7 +3,7 @@ import { nodeId } from '../raft/core/types.ts';
 import type { Disk, Network, Scheduler } from '../raft/driver/ports.ts';
 import { type CrashMoment, mortal, PORT_CALLS, type PortCall, ProcessDied } from './node-ports.ts';
 
-/** Ports that write down what took effect. */
+/** Creates ports that record the calls that took effect. */
 function recordingPorts() {
   const effects: PortCall[] = [];
   const now =
@@ -38,7 +38,7 @@ function recordingPorts() {
   return { effects, ports: { disk, network, scheduler } };
 }
 
-/** Makes the call; the answer says how it ended, if it did. */
+/** Makes a port call and returns how it ended. */
 async function call(
   { disk, network, scheduler }: ReturnType<typeof mortal>,
   which: PortCall,
@@ -83,7 +83,7 @@ const cases = PORT_CALLS.flatMap((which) =>
 );
 
 test.for(cases)(
-  'a process that dies $moment $which gets no answer, and does nothing any more',
+  'a process that dies $moment $which gets no result and makes no further calls',
   async ({ which, moment }) => {
     const { effects, ports } = recordingPorts();
     let isAlive = true;
@@ -114,7 +114,7 @@ test.for(cases)(
   },
 );
 
-test('a stopped process hears what its disk answers when it goes on', async () => {
+test('a paused process receives the result of a disk call only after it resumes', async () => {
   const { ports } = recordingPorts();
   const inbox: (() => void)[] = [];
   const mortals = mortal({

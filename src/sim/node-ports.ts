@@ -1,7 +1,7 @@
 import type { NodeId } from '../raft/core/types.ts';
 import type { Disk, Network, Scheduler } from '../raft/driver/ports.ts';
 
-/** Every call by which a driver touches the world. */
+/** Every I/O call that a Raft driver makes through its ports. */
 export const PORT_CALLS = [
   'Disk.list',
   'Disk.read',
@@ -18,7 +18,7 @@ export const PORT_CALLS = [
 ] as const;
 export type PortCall = (typeof PORT_CALLS)[number];
 
-/** Those of them that a node makes only when it starts, to recover its log. */
+/** The calls that a node makes only at startup, to recover its log. */
 export const RECOVERY_CALLS: readonly PortCall[] = [
   'Disk.list',
   'Disk.read',
@@ -26,26 +26,32 @@ export const RECOVERY_CALLS: readonly PortCall[] = [
   'Disk.remove',
 ];
 
-/** Where in a call a process dies: before it had any effect, or after, when nobody knows yet. */
+/**
+ * Whether a process dies before a call takes effect, or after the effect but before the call
+ * returns.
+ */
 export type CrashMoment = 'before' | 'after';
 
-/** Unwinds whatever a process was doing when it died. Nobody else may catch it. */
+/** Unwinds the stack of a simulated process that died. Only the simulator may catch it. */
 export class ProcessDied extends Error {
   override readonly name = 'ProcessDied';
 }
 
-/** What the ports of one life ask the node. */
+/** The hooks through which the ports of one incarnation consult the simulated node. */
 export interface LifePorts {
   readonly isAlive: () => boolean;
-  /** A call begins; the answer says that the process dies when it has taken effect. Throws ProcessDied. */
+  /**
+   * Called when a port call starts. Returns a function to call after the effect if the process must
+   * die then. Throws ProcessDied.
+   */
   readonly entering: (call: PortCall) => (() => void) | undefined;
-  /** Hands on what a call answered: later while the process is stopped. */
+  /** Delivers the result of a call, deferring it while the process is paused. */
   readonly whenRunning: (act: () => void) => void;
 }
 
 /**
- * The ports of one life of a node. After the end of that life every call throws, and what was called
- * before is never answered: a dead process does nothing.
+ * Wraps the ports of one incarnation. After the process dies, every call throws and pending calls
+ * never settle.
  */
 export function mortal(ports: {
   readonly life: LifePorts;

@@ -1,31 +1,31 @@
 import type { NodeClock } from './node-clock.ts';
 import type { Simulation } from './simulation.ts';
 
-/** The timer of one life of a node, on its own clock. */
+/** The timer of one node incarnation, driven by the node's own clock. */
 export class NodeTimer {
   readonly #sim: Simulation;
   readonly #clock: NodeClock;
-  /** False while the process is stopped or gone. */
-  readonly #mayRing: () => boolean;
-  readonly #ring: (run: () => void) => void;
+  /** Returns false while the process is paused or dead. */
+  readonly #mayFire: () => boolean;
+  readonly #fire: (run: () => void) => void;
   #dueNs = Infinity;
   #run: () => void = () => {};
-  /** The earliest event of the simulation that will look at it. */
-  #looksAtNs = Infinity;
+  /** The time of the earliest scheduled event that checks this timer. */
+  #nextCheckNs = Infinity;
 
   constructor(parts: {
     readonly sim: Simulation;
     readonly clock: NodeClock;
-    readonly mayRing: () => boolean;
-    readonly ring: (run: () => void) => void;
+    readonly mayFire: () => boolean;
+    readonly fire: (run: () => void) => void;
   }) {
     this.#sim = parts.sim;
     this.#clock = parts.clock;
-    this.#mayRing = parts.mayRing;
-    this.#ring = parts.ring;
+    this.#mayFire = parts.mayFire;
+    this.#fire = parts.fire;
   }
 
-  /** @param dueNs - on the node's clock; Infinity: never */
+  /** @param dueNs - the deadline on the node's clock, or Infinity for none */
   set(dueNs: number, run: () => void): void {
     this.#dueNs = dueNs;
     this.#run = run;
@@ -33,20 +33,20 @@ export class NodeTimer {
   }
 
   /**
-   * Makes sure that an event looks at it in time; one that comes too early looks again. To be called
-   * when the clock has changed, and when it may ring again.
+   * Ensures that an event checks the timer by its deadline; an early event reschedules itself. Call
+   * this after the clock changes or the process resumes.
    */
   look(): void {
     if (this.#dueNs === Infinity) return;
     const atNs = this.#clock.instantOf(this.#dueNs);
-    if (this.#looksAtNs <= atNs) return;
-    this.#looksAtNs = atNs;
+    if (this.#nextCheckNs <= atNs) return;
+    this.#nextCheckNs = atNs;
     this.#sim.at(atNs, () => {
-      if (this.#looksAtNs === atNs) this.#looksAtNs = Infinity;
-      if (this.#dueNs === Infinity || !this.#mayRing()) return;
+      if (this.#nextCheckNs === atNs) this.#nextCheckNs = Infinity;
+      if (this.#dueNs === Infinity || !this.#mayFire()) return;
       if (this.#clock.now() < this.#dueNs) return this.look();
       this.#dueNs = Infinity;
-      this.#ring(this.#run);
+      this.#fire(this.#run);
     });
   }
 }

@@ -12,7 +12,7 @@ import { PROFILE, smallCluster, type SmallCluster } from './testing/small-cluste
 
 const n1 = name('n1');
 
-/** A write of a client of this node; the answer is how it ended. */
+/** Writes a value through the given node and returns the completion. */
 async function write({ cluster, play }: SmallCluster, value: number, node = n1) {
   const client = cluster.connect(node);
   return play(() => client.invoke({ f: 'write', key: 'k', value }, 3 * SECOND));
@@ -36,8 +36,8 @@ function dies(small: SmallCluster, point: Partial<CrashPoint>): { count: number 
   return deaths;
 }
 
-describe('crashes at a call of a port', () => {
-  // What a node that runs calls again and again. Those of recovery are below.
+describe('a node that crashes at a port call', () => {
+  // The calls that a running node makes repeatedly. Recovery calls are tested below.
   const whileRunning: readonly PortCall[] = [
     'Disk.append',
     'Disk.sync',
@@ -51,7 +51,7 @@ describe('crashes at a call of a port', () => {
     ),
   );
 
-  test.for(cases)('$how $moment $call: dead at once, and well after a restart', async (one) => {
+  test.for(cases)('stops immediately on $how $moment $call and works after a restart', async (one) => {
     const mourning = mourner();
     const small = smallCluster({ seed: 'crash', observers: [mourning] });
     await small.pass(SECOND);
@@ -81,7 +81,7 @@ describe('crashes at a call of a port', () => {
     { call: 'Scheduler.soon', nth: 1 },
     { call: 'Scheduler.wakeAt', nth: 1 },
     { call: 'any', nth: 5 },
-  ] as const)('in recovery, at $call, several times in a row', async ({ call, nth }) => {
+  ] as const)('keeps its data after crashing repeatedly at $call during recovery', async ({ call, nth }) => {
     for (const moment of ['before', 'after'] as const) {
       const small = smallCluster({ seed: 'recovery' });
       await small.pass(SECOND);
@@ -105,7 +105,7 @@ describe('crashes at a call of a port', () => {
     { call: 'Disk.sync' },
     { call: 'Disk.syncDirectory' },
   ] as const)(
-    'at the very first start of a node, at $call, with or without the power',
+    'recovers from a kill or power failure at $call during its first start',
     async ({ call }) => {
       for (const moment of ['before', 'after'] as const) {
         for (const how of ['kill', 'power-failure'] as const) {
@@ -114,7 +114,7 @@ describe('crashes at a call of a port', () => {
           await small.pass(SECOND);
           expect(deaths.count).toBe(1);
           for (let time = 2; time <= 3; time++) {
-            // At a log that is there already it need not come to it.
+            // With an existing log, recovery may not reach this call.
             dies(small, { call, moment, how });
             small.cluster.node('n1').start();
             await small.pass(SECOND);
@@ -127,7 +127,7 @@ describe('crashes at a call of a port', () => {
     },
   );
 
-  test('in recovery, while it removes what the recovery before it left behind', async () => {
+  test('keeps its data after crashing while it removes the files of an interrupted recovery', async () => {
     for (const moment of ['before', 'after'] as const) {
       const small = smallCluster({ seed: 'leftover' });
       await small.pass(SECOND);
@@ -145,7 +145,7 @@ describe('crashes at a call of a port', () => {
     }
   });
 
-  test('what did not leave before the death never leaves: killed before a send, and after it', async () => {
+  test('sends a message only if it crashed after the send call', async () => {
     const sentAfterDeath = async (moment: 'before' | 'after'): Promise<number> => {
       const small = smallCluster({ seed: 'sends', size: 2 });
       await small.pass(SECOND);
@@ -157,14 +157,14 @@ describe('crashes at a call of a port', () => {
       await small.pass(2 * SECOND);
       return (await control.traffic(link)).heldBytes - before;
     };
-    // The cut holds what crosses: nothing, or just the message of the fatal call.
+    // The cut link holds either nothing or only the message of the fatal call.
     const bytes = await sentAfterDeath('after');
     expect(await sentAfterDeath('before')).toBe(0);
     expect(bytes).toBeGreaterThan(0);
     expect(bytes).toBeLessThan(200);
   });
 
-  test('an append that the death comes before leaves no byte, and one that it follows does', async () => {
+  test('stores the appended bytes only if it crashed after the append call', async () => {
     const bytesOf = async (moment: 'before' | 'after'): Promise<number[]> => {
       const small = smallCluster({ seed: 'bytes', size: 1 });
       await small.pass(SECOND);
@@ -177,7 +177,7 @@ describe('crashes at a call of a port', () => {
           return sum;
         });
       };
-      // Looking at the disk would take it from the process: so a twin of this run is looked at.
+      // Attaching to the disk detaches the process, so each case uses a separate run.
       const deaths = dies(small, { call: 'Disk.append', moment });
       await write(small, 2);
       return [deaths.count, await sizes()];
@@ -188,7 +188,7 @@ describe('crashes at a call of a port', () => {
   });
 });
 
-test('a client of a node that dies sees its connection lost; of one that is down, that nobody listens', async () => {
+test('a request is indeterminate if its node dies, and fails if the node is already down', async () => {
   const small = smallCluster({ seed: 'clients' });
   await small.pass(SECOND);
   const client = small.cluster.connect(n1);
@@ -203,7 +203,7 @@ test('a client of a node that dies sees its connection lost; of one that is down
   expect(await write(small, 2)).toEqual({ type: 'fail', error: 'nobody listens' });
 });
 
-test('a machine without power answers nobody: a client waits until its deadline', async () => {
+test("a request to a machine without power times out at the client's deadline", async () => {
   const small = smallCluster({ seed: 'dark' });
   await small.pass(SECOND);
   small.cluster.node('n1').stop({ type: 'power-failure' });
@@ -212,7 +212,7 @@ test('a machine without power answers nobody: a client waits until its deadline'
   expect(small.sim.now() - sentAtNs).toBe(3 * SECOND);
 });
 
-test('a partition is none for clients: they reach every node', async () => {
+test('clients reach every node during a partition', async () => {
   const small = smallCluster({ seed: 'reach' });
   await small.pass(SECOND);
   const { nodes, links } = small.cluster;
@@ -235,7 +235,7 @@ test('a partition is none for clients: they reach every node', async () => {
   }
 });
 
-test('a stopped process does nothing, loses nothing, and hears before it acts on its timers', async () => {
+test('a paused node takes no steps, and on resume handles queued messages before its timers', async () => {
   const steps: { node: string; inputs: string[] }[] = [];
   const small = smallCluster({
     seed: 'pause',
@@ -257,14 +257,14 @@ test('a stopped process does nothing, loses nothing, and hears before it acts on
   small.cluster.node(follower).resume();
   await small.pass(20 * MILLISECOND);
   const first = steps.find(({ node }) => node === follower)?.inputs ?? [];
-  // Heartbeats of five seconds, and behind them the timer that was due long ago.
+  // Five seconds of heartbeats come first, then the overdue timer.
   expect(first.filter((type) => type === 'message').length).toBeGreaterThan(20);
   expect(first.indexOf('tick')).toBe(first.length - 1);
   await small.pass(SECOND);
   expect(small.cluster.node(follower).status()).toMatchObject({ role: 'follower', term });
 });
 
-test('a disk answers a stopped process when it goes on: until then nothing is acknowledged', async () => {
+test('a paused node acknowledges a write only after it resumes and sees the fsync complete', async () => {
   const small = smallCluster({ seed: 'stopped disk', size: 1 });
   await small.pass(SECOND);
   const slowly = { minNs: 100 * MILLISECOND, maxNs: 100 * MILLISECOND };
@@ -273,7 +273,7 @@ test('a disk answers a stopped process when it goes on: until then nothing is ac
   const writing = client.invoke({ f: 'write', key: 'k', value: 1 }, 10 * SECOND);
   let isDone = false;
   void writing.then(() => (isDone = true));
-  // The request is there and its batch is written; the sync is under way.
+  // The request has arrived, its batch is written, and the fsync is in progress.
   await small.pass(20 * MILLISECOND);
   small.cluster.node(n1).pause();
   await small.pass(3 * SECOND);
@@ -282,17 +282,17 @@ test('a disk answers a stopped process when it goes on: until then nothing is ac
   expect(await small.play(() => writing)).toMatchObject({ type: 'ok' });
 });
 
-test('requests that come while a process is stopped wait for it, and clients no longer than they like', async () => {
+test('a request to a paused node times out but still takes effect after the node resumes', async () => {
   const small = smallCluster({ seed: 'waits', size: 1 });
   await small.pass(SECOND);
   small.cluster.node(n1).pause();
   expect(await write(small, 1)).toEqual({ type: 'info', error: 'no answer in time' });
   small.cluster.node(n1).resume();
   await small.pass(SECOND);
-  expect(await read(small), 'it happened all the same').toMatchObject({ type: 'ok', value: 1 });
+  expect(await read(small), 'the timed-out write took effect').toMatchObject({ type: 'ok', value: 1 });
 });
 
-test('a kill ends a pause, and the next life is not stopped', async () => {
+test('a node that is killed while paused restarts unpaused', async () => {
   const small = smallCluster({ seed: 'kill paused' });
   await small.pass(SECOND);
   const node = small.cluster.node(n1);
@@ -303,7 +303,7 @@ test('a kill ends a pause, and the next life is not stopped', async () => {
   expect([node.pid, node.isServing]).toEqual([2, true]);
 });
 
-test('a node whose disk fails stops, and runs again after a while', async () => {
+test('a node whose fsync fails exits and is restarted automatically', async () => {
   const mourning = mourner();
   const exits: unknown[] = [];
   const small = smallCluster({ seed: 'failing', observers: [mourning] });
@@ -317,7 +317,7 @@ test('a node whose disk fails stops, and runs again after a while', async () => 
   expect(small.cluster.node(n1)).toMatchObject({ pid: 2, isServing: true });
 });
 
-test('a node that is killed while it waits to run again stays down until somebody starts it', async () => {
+test('killing a failed node cancels its automatic restart', async () => {
   const small = smallCluster({ seed: 'kill failed' });
   await small.pass(SECOND);
   small.cluster.node(n1).disk.failNextSync();
@@ -331,7 +331,7 @@ test('a node that is killed while it waits to run again stays down until somebod
   expect(small.cluster.node(n1).isServing).toBe(true);
 });
 
-test('a node that finds its own state broken is told apart: it failed, with that error', async () => {
+test('a node that throws an invariant error is reported as failed with that error', async () => {
   const mourning = mourner();
   let isBroken = false;
   const small = smallCluster({
@@ -352,7 +352,7 @@ test('a node that finds its own state broken is told apart: it failed, with that
   expect(end?.stop).toEqual({ type: 'failed', error: new InvariantError('a planted bug') });
 });
 
-test('a node that refuses its disk stays down, however often it is started', async () => {
+test('a node with a corrupted log refuses to start on every attempt', async () => {
   const mourning = mourner();
   const small = smallCluster({ seed: 'refusing', observers: [mourning] });
   await small.pass(SECOND);
@@ -368,7 +368,7 @@ test('a node that refuses its disk stays down, however often it is started', asy
   expect(small.cluster.node(n1).state).toBe('down');
 });
 
-test('a lone node that waits for no sync answers a write at once', async () => {
+test('a single node without fsync acknowledges a write immediately', async () => {
   const profile = { node: { ...PROFILE.node, fsync: { mode: 'never' } as const } };
   const small = smallCluster({ size: 1, profile });
   await small.pass(SECOND);

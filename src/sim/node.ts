@@ -21,17 +21,17 @@ import type { Life, SimObserver, Stop } from './observer.ts';
 import type { NodeProfile, RangeNs } from './profile.ts';
 import type { Simulation } from './simulation.ts';
 
-/** What a request made of a node that died before it answered. */
+/** A node's response, or `lost` if the node died before responding. */
 export type Reply = Answer | { readonly type: 'lost' };
 export type ChangeReply = ChangeAnswer | { readonly type: 'lost' };
 
-/** For a change of the membership, where a profile does not say it. */
+/** The default timeout of a membership change, in election timeouts. */
 const CHANGE_TIMEOUTS = 40;
 
 export interface SimNodeParts {
   readonly sim: Simulation;
   readonly node: NodeId;
-  /** What it begins with, when its disk is empty. */
+  /** The initial configuration, used when the disk is empty. */
   readonly configuration: Configuration;
   readonly rules: Rules;
   readonly profile: NodeProfile;
@@ -43,10 +43,10 @@ export interface SimNodeParts {
   readonly planted?: PlantedParts | undefined;
 }
 
-/** Bugs that are planted in every node, beside those in its rules. */
+/** The planted bugs that are not part of the Raft rules. */
 export interface PlantedParts {
   readonly stateRules?: StateRules;
-  /** Between the node and its ports. */
+  /** Wrappers between the node and its ports. */
   readonly wrapDisk?: (disk: Disk) => Disk;
   readonly wrapNetwork?: (network: Network) => Network;
 }
@@ -55,17 +55,17 @@ function itself<T>(port: T): T {
   return port;
 }
 
-/** What a node that runs holds; gone with it. */
+/** The state of a running process, discarded when the process dies. */
 interface Running {
   readonly life: Life;
-  /** Undefined while it reads its disk. */
+  /** Undefined during recovery. */
   driver: Driver | undefined;
-  /** Clients that wait for an answer. */
+  /** The callbacks of pending client requests, by request id. */
   readonly waiting: Map<number, (reply: Reply) => void>;
-  /** Who waits for an answer to a change of the membership. */
+  /** The callbacks of pending membership changes. */
   readonly waitingChanges: Set<(reply: ChangeReply) => void>;
   readonly timer: NodeTimer;
-  /** What came while it was stopped, in order. */
+  /** The events that arrived while the process was paused, in order. */
   readonly inbox: (() => void)[];
 }
 
@@ -75,24 +75,24 @@ function electionTimeoutOf(profile: NodeProfile, { number }: Life): RangeNs {
     : (profile.nextElectionTimeout ?? profile.electionTimeout);
 }
 
-/** One node over all of its lives: the real driver on simulated ports. */
+/** A simulated node across all of its incarnations: the real driver on simulated ports. */
 export class SimNode implements Endpoint {
   readonly node: NodeId;
   readonly clock: NodeClock;
   readonly disk: SimDisk;
-  readonly #parts: SimNodeParts;
+  readonly #options: SimNodeParts;
   readonly #random: Random;
   readonly #crashPoints = new CrashPoints();
-  #lives = 0;
+  #incarnations = 0;
   #requests = 0;
   #running: Running | undefined;
   #isPaused = false;
   #hasPower = true;
-  /** Starts that were asked for before this one do not happen. */
-  #startsAsked = 0;
+  /** Incremented by every start and stop, which cancels earlier delayed starts. */
+  #startGeneration = 0;
 
   constructor(parts: SimNodeParts) {
-    this.#parts = parts;
+    this.#options = parts;
     this.node = parts.node;
     this.clock = parts.clock;
     this.disk = parts.disk;
@@ -105,17 +105,17 @@ export class SimNode implements Endpoint {
     return this.#hasPower ? 'down' : 'off';
   }
 
-  /** Its process exists, stopped or not. */
+  /** Returns whether the process exists, even if paused. */
   isUp(): boolean {
     return this.#running !== undefined;
   }
 
-  /** It has read its disk and takes part. */
+  /** Whether the node has finished recovery and is not paused. */
   get isServing(): boolean {
     return this.#running?.driver !== undefined && !this.#isPaused;
   }
 
-  /** Different for each life. */
+  /** A different number for each incarnation. */
   get pid(): number | undefined {
     return this.#running?.life.number;
   }
@@ -124,57 +124,57 @@ export class SimNode implements Endpoint {
     return this.#running?.driver?.status();
   }
 
-  /** In force at it while it runs. */
+  /** The active configuration of a running node. */
   get configuration(): Configuration | undefined {
     return this.#running?.driver?.configuration;
   }
 
-  /** Does nothing when it runs. */
+  /** Starts the node unless it is already running. */
   start(): void {
     if (this.#running !== undefined) return;
-    this.#startsAsked += 1;
-    this.#lives += 1;
-    const life: Life = { node: this.node, number: this.#lives };
+    this.#startGeneration += 1;
+    this.#incarnations += 1;
+    const life: Life = { node: this.node, number: this.#incarnations };
     const running: Running = {
       life,
       driver: undefined,
       waiting: new Map(),
       waitingChanges: new Set(),
       timer: new NodeTimer({
-        sim: this.#parts.sim,
+        sim: this.#options.sim,
         clock: this.clock,
-        mayRing: () => this.#running === running && !this.#isPaused,
-        ring: (run) => this.#enter(running, run),
+        mayFire: () => this.#running === running && !this.#isPaused,
+        fire: (run) => this.#enter(running, run),
       }),
       inbox: [],
     };
     this.#running = running;
     this.#isPaused = false;
     this.#hasPower = true;
-    this.#parts.network.listens(this.node);
+    this.#options.network.listens(this.node);
     void this.#boot(running);
   }
 
   /**
-   * Unless it is started, or stopped, before.
+   * Schedules a start, which any other start or stop cancels.
    *
-   * @returns what starts it sooner, under the same condition
+   * @returns a function that performs this start early, unless it was cancelled
    */
   startAfter(ns: number): () => void {
-    this.#startsAsked += 1;
-    const asked = this.#startsAsked;
+    this.#startGeneration += 1;
+    const asked = this.#startGeneration;
     const start = (): void => {
-      if (asked === this.#startsAsked) this.start();
+      if (asked === this.#startGeneration) this.start();
     };
-    this.#parts.sim.after(ns, start);
+    this.#options.sim.after(ns, start);
     return start;
   }
 
-  /** Of a node that is down, only its power can still fail. It stays down until somebody starts it. */
+  /** Stops the node until it is started again. A node that is already down can still lose power. */
   stop(stop: Stop): void {
     const running = this.#running;
     const isPowerFailure = stop.type === 'power-failure';
-    this.#startsAsked += 1;
+    this.#startGeneration += 1;
     if (running === undefined && (!isPowerFailure || !this.#hasPower)) return;
     this.#running = undefined;
     this.#isPaused = false;
@@ -182,7 +182,7 @@ export class SimNode implements Endpoint {
     running?.driver?.stop();
     if (isPowerFailure) this.disk.powerFailure();
     else this.disk.kill();
-    const { observer, network } = this.#parts;
+    const { observer, network } = this.#options;
     if (running === undefined)
       observer.happened({ kind: 'power-failure-while-down', node: this.node });
     else observer.stopped(running.life, stop);
@@ -190,37 +190,39 @@ export class SimNode implements Endpoint {
     this.#loseClients(running, isPowerFailure);
   }
 
-  /** SIGSTOP. Connections stay, and what comes waits. Does nothing to a node that is down. */
+  /**
+   * Simulates SIGSTOP: connections stay open and input queues up. Has no effect on a node that is
+   * down.
+   */
   pause(): void {
     if (this.#running === undefined || this.#isPaused) return;
     this.#isPaused = true;
-    this.#parts.observer.happened({ kind: 'node-paused', node: this.node });
+    this.#options.observer.happened({ kind: 'node-paused', node: this.node });
   }
 
-  /** SIGCONT: what came meanwhile is handed over first, and then timers are looked at. */
+  /** Simulates SIGCONT: delivers the queued input first, then checks the timer. */
   resume(): void {
     const running = this.#running;
     if (running === undefined || !this.#isPaused) return;
     this.#isPaused = false;
-    this.#parts.observer.happened({ kind: 'node-resumed', node: this.node });
-    // Answers of the disk settle promises.
-    this.#parts.sim.settles();
+    this.#options.observer.happened({ kind: 'node-resumed', node: this.node });
+    // Queued disk results settle promises.
+    this.#options.sim.settles();
     for (const act of running.inbox.splice(0)) this.#enter(running, act);
     running.timer.look();
   }
 
-  /** @returns what takes it back */
+  /** Arms a crash point and returns a function that disarms it. */
   crashAt(point: CrashPoint): () => void {
     return this.#crashPoints.add(point);
   }
 
-  /** @param aheadNs - not negative */
   jumpClock(aheadNs: number): void {
     this.clock.jump(aheadNs);
     this.#clockChanged('clock-jumped', `${aheadNs} ns ahead`);
   }
 
-  /** @returns what ends it */
+  /** Adds a clock drift and returns a function that removes it. */
   driftClock(partsPerMillion: number): () => void {
     const end = this.clock.drift(partsPerMillion);
     this.#clockChanged('clock-drifted', `${partsPerMillion} ppm`);
@@ -235,7 +237,7 @@ export class SimNode implements Endpoint {
       try {
         running.driver?.receive(from, bytes);
       } catch (error) {
-        if (!(error instanceof DecodeError) || this.#parts.network.isHonest) throw error;
+        if (!(error instanceof DecodeError) || this.#options.network.isHonest) throw error;
         this.#closeFrom(from, error.message);
       }
     });
@@ -250,8 +252,8 @@ export class SimNode implements Endpoint {
   }
 
   /**
-   * @param done - called at most once, at the node: the way back is the client's. Never when the machine
-   *   has no power, or loses it: nobody says so.
+   * @param done - called at most once, without the return latency, which the client adds. It is
+   *   never called if the machine has no power or loses it.
    */
   submit(request: Request, done: (reply: Reply) => void): void {
     if (!this.#hasPower) return;
@@ -261,16 +263,16 @@ export class SimNode implements Endpoint {
     const id = this.#requests;
     running.waiting.set(id, done);
     this.#enter(running, () => {
-      this.#parts.observer.submitted(running.life, id, request);
+      this.#options.observer.submitted(running.life, id, request);
       running.driver?.submit(request, (answer) => {
         if (!running.waiting.delete(id)) return;
-        this.#parts.observer.answered(running.life, id, answer);
+        this.#options.observer.answered(running.life, id, answer);
         done(answer);
       });
     });
   }
 
-  /** As `submit`. */
+  /** Submits a membership change. `done` behaves as in `submit`. */
   changeMembers(change: MembershipChange, done: (reply: ChangeReply) => void): void {
     if (!this.#hasPower) return;
     const running = this.#running;
@@ -279,10 +281,10 @@ export class SimNode implements Endpoint {
     const id = this.#requests;
     running.waitingChanges.add(done);
     this.#enter(running, () => {
-      this.#parts.observer.changeSubmitted(running.life, id, change);
+      this.#options.observer.changeSubmitted(running.life, id, change);
       running.driver?.changeMembers(change, (answer) => {
         if (!running.waitingChanges.delete(done)) return;
-        this.#parts.observer.changeAnswered(running.life, id, answer);
+        this.#options.observer.changeAnswered(running.life, id, answer);
         done(answer);
       });
     });
@@ -293,14 +295,14 @@ export class SimNode implements Endpoint {
     if (running !== undefined) this.#enter(running, () => act(running));
   }
 
-  /** In the event loop of that life's process. */
+  /** Runs `act` as an event of the given incarnation's process. */
   #enter(running: Running, act: () => void): void {
     if (this.#running !== running) return;
     if (this.#isPaused) return void running.inbox.push(act);
     try {
       act();
     } catch (error) {
-      // What a process did when it died is unwound to here. Anything else is a bug of the node.
+      // A simulated crash unwinds to here. Any other exception is a bug in the node.
       if (this.#running === running) this.stop({ type: 'failed', error });
       else if (!(error instanceof ProcessDied)) throw error;
     }
@@ -322,7 +324,7 @@ export class SimNode implements Endpoint {
       const { driver } = await Driver.start(this.#driverOptions(running));
       if (this.#running !== running) return driver.stop();
       running.driver = driver;
-      this.#parts.network.joined(this.node);
+      this.#options.network.joined(this.node);
     } catch (error) {
       if (this.#running !== running) return;
       this.stop({ type: error instanceof WalDamage ? 'refused' : 'failed', error });
@@ -330,7 +332,7 @@ export class SimNode implements Endpoint {
   }
 
   #driverOptions(running: Running): DriverOptions {
-    const { configuration, rules, profile, network, planted = {} } = this.#parts;
+    const { configuration, rules, profile, network, planted = {} } = this.#options;
     const { fsync } = profile;
     const { changeTimeoutNs = CHANGE_TIMEOUTS * profile.electionTimeout.maxNs } = profile;
     const { stateRules, wrapDisk = itself, wrapNetwork = itself } = planted;
@@ -373,24 +375,25 @@ export class SimNode implements Endpoint {
       onFatal: (error) => {
         if (this.#running === running) this.stop({ type: 'failed', error });
       },
-      observer: this.#observerOf(running),
-      // Where writes may be lost, peers may contradict each other. Anywhere else it is a bug.
+      observer: this.#makeObserver(running),
+      // With lazy fsync, peers may contradict each other after losing writes. Otherwise that is a
+      // bug.
       ...(fsync === undefined
         ? {}
         : { onRejected: ({ from, reason }) => this.#closeFrom(from, reason) }),
     };
   }
 
-  /** As the real transport does where a peer says what cannot be. */
+  /** Resets the connection, as the real transport does when a peer sends an invalid message. */
   #closeFrom(from: NodeId, why: string): void {
     const detail = `from ${from}: ${why}`;
-    this.#parts.observer.happened({ kind: 'message-refused', node: this.node, detail });
-    this.#parts.network.link(from, this.node).reset();
+    this.#options.observer.happened({ kind: 'message-refused', node: this.node, detail });
+    this.#options.network.link(from, this.node).reset();
   }
 
-  /** Nothing of a dead life is told. */
-  #observerOf(running: Running): DriverObserver {
-    const { observer } = this.#parts;
+  /** Creates a driver observer that reports nothing after the incarnation has died. */
+  #makeObserver(running: Running): DriverObserver {
+    const { observer } = this.#options;
     const { life } = running;
     const alive = (tell: () => void): void => {
       if (this.#running !== running) throw new ProcessDied();
@@ -401,8 +404,8 @@ export class SimNode implements Endpoint {
       stepped: (inputs, ready) => alive(() => observer.stepped(life, inputs, ready)),
       written: (file, end, records) =>
         alive(() => {
-          // Where no sync is waited for, the node goes on in a promise, and no disk settles that.
-          if (this.#parts.profile.fsync !== undefined) this.#parts.sim.settles();
+          // With lazy fsync the node continues in a promise that no disk event settles.
+          if (this.#options.profile.fsync !== undefined) this.#options.sim.settles();
           observer.written(life, file, end, records);
         }),
       snapshot: (event) => alive(() => observer.snapshot(life, event)),
@@ -410,7 +413,7 @@ export class SimNode implements Endpoint {
     };
   }
 
-  /** @throws ProcessDied when the process is dead, or dies before the call */
+  /** @throws ProcessDied if the process is dead or dies before the call */
   #entering(running: Running, call: PortCall): (() => void) | undefined {
     if (this.#running !== running) throw new ProcessDied();
     const point = this.#crashPoints.count(call);
@@ -423,13 +426,13 @@ export class SimNode implements Endpoint {
   #crash(running: Running, { moment, how, onCrash }: CrashPoint, call: PortCall): void {
     if (this.#running !== running) return;
     const detail = `${how} ${moment} ${call}`;
-    this.#parts.observer.happened({ kind: 'crashed-at-port', node: this.node, detail, call });
+    this.#options.observer.happened({ kind: 'crashed-at-port', node: this.node, detail, call });
     this.stop({ type: how === 'kill' ? 'killed' : 'power-failure' });
     onCrash();
   }
 
   #scheduler(running: Running): Scheduler {
-    const { sim, turnNs } = this.#parts;
+    const { sim, turnNs } = this.#options;
     return {
       now: () => this.clock.now(),
       wakeAt: (atNs, run) => running.timer.set(atNs, run),
@@ -438,7 +441,7 @@ export class SimNode implements Endpoint {
   }
 
   #clockChanged(kind: HappeningKind, detail: string): void {
-    this.#parts.observer.happened({ kind, node: this.node, detail });
+    this.#options.observer.happened({ kind, node: this.node, detail });
     this.#running?.timer.look();
   }
 }

@@ -8,69 +8,77 @@ import type { SnapshotEvent } from '../raft/driver/ports.ts';
 import type { WalRecords } from '../raft/driver/wal.ts';
 import type { Entry, Input, NodeId, Ready } from '../raft/core/types.ts';
 
-/** Which life of which node: a node that starts again is another one with the same disk. */
+/** One incarnation of a node. Each restart begins a new incarnation on the same disk. */
 export interface Life {
   readonly node: NodeId;
-  /** From 1. */
+  /** The incarnation number, starting at 1. */
   readonly number: number;
 }
 
 /** Why a node went down. */
 export type Stop =
-  /** The process ended; the page cache stays. */
+  /** The process was killed, and the page cache survives. */
   | { readonly type: 'killed' }
-  /** What was not synced is lost, or torn. */
+  /** Unsynced data is lost or torn. */
   | { readonly type: 'power-failure' }
-  /** It gave up by itself: its disk failed, or it found its own state broken. */
+  /** The node exited because of a disk error or a failed internal assertion. */
   | { readonly type: 'failed'; readonly error: unknown }
-  /** It refused to start on what its disk holds. */
+  /** The node refused to start because its data is damaged. */
   | { readonly type: 'refused'; readonly error: unknown };
 
 /**
- * Told of everything that happens in a simulated cluster, as it happens and before anything that
- * follows from it. Invariants, coverage and traces are observers: they look, and touch nothing.
+ * Receives every event of a simulated cluster before the event's consequences. Invariants, coverage
+ * and traces are observers. An observer must not modify the simulation.
  */
 export interface SimObserver {
-  /** A node has read its disk and takes part from now on. */
+  /** Called when a node has finished recovery and joins the cluster. */
   started?(life: Life, restored: Restored, tornBytes: number): void;
   stopped?(life: Life, stop: Stop): void;
-  /** One step of the core: what it was given, and what it said. */
+  /** Called with the inputs and the output of each step of the Raft core. */
   stepped?(life: Life, inputs: readonly Input[], ready: Ready): void;
-  /** Records were written to a file that ends at `end` bytes now; durable when the disk has synced it so far. */
+  /**
+   * Called when records were appended to a file. They are durable once the file is synced up to
+   * `end` bytes.
+   */
   written?(life: Life, file: string, end: number, records: readonly WalRecords[]): void;
-  /** The first `bytes` of a file of this node are on its disk. */
+  /** Called when the first `bytes` of a file have become durable. */
   synced?(node: NodeId, file: string, bytes: number): void;
-  /** @param applied - what a command did; undefined for entries that are no command */
+  /** @param applied - the result of a command; undefined for other entries */
   applied?(life: Life, entry: Entry, applied: Applied | undefined): void;
-  /** What became of a snapshot of this node. */
+  /** Called for each snapshot event of a node. */
   snapshot?(life: Life, event: SnapshotEvent): void;
-  /** A client's request reached a node. */
+  /** Called when a client request reaches a node. */
   submitted?(life: Life, request: number, what: Request): void;
-  /** The node answered it: from now on a client may know. */
+  /** Called when a node sends a response. From then on the client may know the outcome. */
   answered?(life: Life, request: number, answer: Answer): void;
-  /** Somebody asked a node for other members; numbered as requests are. */
+  /** Called when a membership change reaches a node. Changes and requests share one id sequence. */
   changeSubmitted?(life: Life, request: number, change: MembershipChange): void;
-  /** The node answered it. */
+  /** Called when a node responds to a membership change. */
   changeAnswered?(life: Life, request: number, answer: ChangeAnswer): void;
-  /** Something that faults or chance did: `message lost`, `clock jumped`, …, for coverage and traces. */
+  /**
+   * Called for environment events such as a lost message or a clock jump. Used by coverage and
+   * traces.
+   */
   happened?(what: Happening): void;
 }
 
-/** Something that is not a step of a node. */
+/** An event of the simulated network, disks, clocks or processes. */
 export interface Happening {
-  /** Names a counter of `COVERAGE`: `message-lost`, `clock-jumped`, … */
+  /** The name of a `COVERAGE` counter, such as `message-lost`. */
   readonly kind: HappeningKind;
-  /** Where, when it is at a node. */
+  /** The affected node, if any. */
   readonly node?: NodeId;
-  /** For a trace, one line, without what `kind` and `node` say. */
+  /** One line of trace text that does not repeat `kind` or `node`. */
   readonly detail?: string;
   /** For `crashed-at-port`: the call in which the process died. */
   readonly call?: PortCall;
-  /** The bytes of the message that it is about; for whoever wants to know what it said. */
+  /** The encoded message that the event concerns. */
   readonly message?: Uint8Array;
 }
 
-/** Tells several. Each by name and argument: these are called at every event. */
+/**
+ * Combines several observers into one. The methods are written out because they run on every event.
+ */
 export function tellAll(observers: readonly SimObserver[]): Required<SimObserver> {
   return {
     started(life, restored, tornBytes) {

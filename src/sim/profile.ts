@@ -1,64 +1,75 @@
 import type { SnapshotSettings } from '../raft/driver/snapshots.ts';
 import type { DiskProfile } from './disk/disk.ts';
 
-/** A uniform draw of nanoseconds. */
+/** A range of nanoseconds from which values are drawn uniformly. */
 export interface RangeNs {
   readonly minNs: number;
   readonly maxNs: number;
 }
 
-/** How the machines and the network of a run are while no fault is on: drawn once per seed. */
+/** The fault-free behaviour of the machines and the network, drawn once per seed. */
 export interface SimProfile {
   readonly disk: DiskProfile;
-  /** One way between nodes, each message anew; the order on a connection is kept. */
+  /** The one-way latency between nodes, drawn per message. A connection preserves order. */
   readonly latency: RangeNs;
-  /** What kernels take for a connection that delivers nothing, before it counts as stalled; by default 64 KiB. */
+  /**
+   * The bytes that a blocked connection buffers before it counts as stalled. Defaults to 64 KiB.
+   */
   readonly bufferBytes?: number;
-  /** Each node's clock runs so much too fast or too slow at most, parts per million; by default right. */
+  /** The largest initial clock drift of a node, in parts per million. Defaults to 0. */
   readonly driftPpmMax?: number;
   /**
-   * No clock is ever more wrong, whatever drifts add up to, and none jumps; parts per million. By
-   * default there is no bound.
+   * The limit on a clock's total drift, in parts per million. Bounded clocks never jump. Unbounded
+   * by default.
    */
   readonly clockBoundPpm?: number;
-  /** One way between clients and nodes. */
+  /** The one-way latency between clients and nodes. */
   readonly clientLatency: RangeNs;
-  /** How long a node takes before it handles what arrived: what arrives meanwhile is one turn. */
+  /**
+   * The delay before a node handles its input. Input that arrives during the delay joins the same
+   * turn.
+   */
   readonly turnNs: number;
-  /** Until a killed or failed process runs again, where nobody starts it earlier. */
+  /** The delay before a killed or failed process is restarted, unless it is started earlier. */
   readonly restartNs: RangeNs;
   readonly node: NodeProfile;
 }
 
-/** As `raft.fsync`, where a power failure may take the newest writes. */
+/** The `raft.fsync` modes in which a power failure may lose recent writes. */
 export type LazyFsync =
   { readonly mode: 'interval'; readonly everyNs: number } | { readonly mode: 'never' };
 
-/** The tunables of every node. */
+/** The settings shared by all nodes. */
 export interface NodeProfile {
   readonly electionTimeout: RangeNs;
-  /** Of nodes that are started again: shorter, since the setting is changed node by node. By default it stays. */
+  /**
+   * A shorter election timeout for restarted nodes, which models a rolling change of the setting.
+   * Unchanged by default.
+   */
   readonly nextElectionTimeout?: RangeNs;
   readonly heartbeatIntervalNs: number;
   readonly maxEntriesPerAppend: number;
   readonly maxBytesPerAppend: number;
   readonly maxInflightAppends: number;
   readonly requestTimeoutNs: number;
-  /** For a change of the membership; half of it is for new members to catch up. By default 40 election timeouts. */
+  /**
+   * The timeout of a membership change, half of which is for new members to catch up. Defaults to
+   * 40 election timeouts.
+   */
   readonly changeTimeoutNs?: number;
   readonly segmentBytesMax: number;
-  /** By default each write is synced before anybody is told of it. */
+  /** By default every write is synced before it is acknowledged. */
   readonly fsync?: LazyFsync;
-  /** Of sessions that clients open; by default 60 s. */
+  /** The expiry time of client sessions. Defaults to 60 s. */
   readonly sessionExpiryNs?: number;
-  /** How long proposals wait for company; by default not at all. */
+  /** How long a proposal waits to be batched with others. Defaults to 0. */
   readonly batchDelayNs?: number;
-  /** By default none is taken. */
+  /** By default nodes take no snapshots. */
   readonly snapshots?: SnapshotSettings;
-  /** By default on. */
+  /** Defaults to true. */
   readonly preVote?: boolean;
-  /** By default on. */
+  /** Defaults to true. */
   readonly checkQuorum?: boolean;
-  /** Parts per million that nodes believe no clock to be more wrong by; by default 0. */
+  /** The clock drift that leases assume as the maximum, in parts per million. Defaults to 0. */
   readonly leaseDriftPpm?: number;
 }

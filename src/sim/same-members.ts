@@ -1,6 +1,6 @@
 import { type Configuration, isSameSet } from '../raft/core/configuration.ts';
 
-/** Whether two configurations say the same, in whatever order each node names the members. */
+/** Returns whether two configurations have the same members and addresses, in any order. */
 export function hasSameMembers(a: Configuration, b: Configuration): boolean {
   if (a === b) return true;
   return (

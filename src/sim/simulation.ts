@@ -4,37 +4,40 @@ import { makeRandom, type Random } from '../lib/prng.ts';
 import { type Action, EventQueue } from './event-queue.ts';
 
 /**
- * How many turns of the queue of promises follow an event that settled one. Nothing depends on its
- * being enough: a continuation that needs more of them runs a little later, and always at the same
- * place. It is enough for every chain there is.
+ * The number of microtask turns to run after an event that settled a promise. It suffices for all
+ * current promise chains. A longer chain would finish slightly later, but still deterministically.
  */
 const PROMISE_TURNS = 32;
-/** Turns before an empty queue counts as the end of everything. */
+/** The number of microtask turns to run before an empty event queue counts as a deadlock. */
 const LAST_TURNS = 2000;
 const SETTLED = Promise.resolve();
-/** Between two breaths: some hundredths of a second of work. */
+/**
+ * The number of events between yields to the real event loop: some tens of milliseconds of work.
+ */
 const BREATH_EVENTS = 8192;
 
 export interface DriveOptions {
-  /** A bound for a run that goes on for ever. */
+  /** The event limit that stops a run which never ends. */
   readonly eventsMax?: number;
   /**
-   * Called every few thousand events: whoever holds the thread may let others have it (a signal that
-   * waits, a timer), or end the run by throwing. The run is the same with it and without it.
+   * Called every few thousand events so that the caller can yield to the real event loop or abort
+   * the run by throwing. It does not affect the simulation.
    */
   readonly breathe?: (() => Promise<void>) | undefined;
 }
 
 /**
- * Simulated time: one queue of events, one seed. Time stands still while anything runs, and jumps to
- * the next event. The only source of time, order and randomness in a simulated run, and so the same
- * seed gives the same run, byte for byte, on one thread or on many. So code in `src/sim` never
+ * Simulated time, driven by one event queue and one seed. Time stands still while code runs and
+ * then jumps to the next event. This is the only source of time, order and randomness in a
+ * simulated run, so a seed always reproduces the same run byte for byte. Code in `src/sim` must
+ * therefore never
  *
- * - reads a clock, starts a timer, or draws from anything but a stream of the simulation;
- * - settles a promise in an event without `settles()`, or waits for a promise that no event settles;
- * - draws for two purposes from one stream, or draws more or fewer numbers because of what an observer thinks;
- * - iterates over anything whose order is not that of deterministic insertions, or sorts by locale;
- * - lets an observer touch what it looks at: a run with a trace is the run without it.
+ * - read a real clock, start a timer, or draw from anything but a stream of the simulation;
+ * - settle a promise in an event without calling `settles()`, or await a promise that no event
+ *   settles;
+ * - use one stream for two purposes, or let an observer influence how many numbers are drawn;
+ * - iterate in an order that is not deterministic, or sort by locale;
+ * - let an observer modify what it observes: tracing must not change a run.
  */
 export class Simulation implements Clock {
   readonly seed: string;
@@ -50,28 +53,27 @@ export class Simulation implements Clock {
     this.#random = makeRandom(seed);
   }
 
-  /** Nanoseconds since the run began. */
+  /** Returns the nanoseconds since the start of the run. */
   now(): number {
     return this.#nowNs;
   }
 
-  /** How many events have happened. */
+  /** The number of events processed so far. */
   get events(): number {
     return this.#events;
   }
 
   /**
-   * A stream of random numbers of its own: what others draw does not move it.
+   * Returns an independent PRNG stream, which draws from other streams do not affect.
    *
-   * @param label - one for each purpose: `network/n1>n2`, `disk/n3`, `client/4`
+   * @param label - unique per purpose: `network/n1>n2`, `disk/n3`, `client/4`
    */
   random(label: string): Random {
     return this.#random.fork(label);
   }
 
-  /** @param atNs - not before now */
   at(atNs: number, action: Action): void {
-    assert(atNs >= this.#nowNs, 'nothing happens in the past');
+    assert(atNs >= this.#nowNs, 'an event cannot be scheduled in the past');
     this.#queue.add(atNs, action);
   }
 
@@ -79,12 +81,15 @@ export class Simulation implements Clock {
     this.#queue.add(this.#nowNs + ns, action);
   }
 
-  /** Says that this event settles a promise: its continuations run before the next event. */
+  /**
+   * Declares that the current event settles a promise, so that its continuations run before the
+   * next event.
+   */
   settles(): void {
     this.#hasSettled = true;
   }
 
-  /** Nothing happens after this event: `drive` throws. The first one counts. */
+  /** Ends the run after the current event by making `drive` throw. Only the first error is kept. */
   fail(error: Error): void {
     this.#failure ??= error;
   }
@@ -103,10 +108,10 @@ export class Simulation implements Clock {
   }
 
   /**
-   * Lets time pass until the work is done.
+   * Processes events until `work` settles.
    *
-   * @throws what the work throws, what `fail` was given, what `breathe` throws; InvariantError when nothing
-   *   will happen any more, or too much did
+   * @throws the error of `work`, `fail` or `yieldToEventLoop`; InvariantError on deadlock or when
+   *   the event limit is reached
    */
   async drive<T>(
     work: Promise<T>,
@@ -124,8 +129,8 @@ export class Simulation implements Clock {
         for (let turn = 0; turn < PROMISE_TURNS; turn++) await SETTLED;
       }
       if (this.#events % BREATH_EVENTS === BREATH_EVENTS - 1) {
-        // A turn of the real event loop runs promises to their end. So they run to their end here in
-        // every run: whether anybody breathes must not show in the order of what follows.
+        // Yielding to the real event loop drains all microtasks. Drain them in every run, so that
+        // the event order is the same whether or not the caller yields.
         for (let turn = 0; turn < LAST_TURNS; turn++) await SETTLED;
         await breathe?.();
       }
@@ -134,9 +139,9 @@ export class Simulation implements Clock {
       if (this.#queue.size === 0) {
         for (let turn = 0; turn < LAST_TURNS; turn++) await SETTLED;
         if (state.isDone) return work;
-        if (this.#queue.size === 0) throw new InvariantError('nothing will happen any more');
+        if (this.#queue.size === 0) throw new InvariantError('the simulation is deadlocked: no events are pending');
       }
-      if (this.#events >= eventsMax) throw new InvariantError(`${eventsMax} events did not do`);
+      if (this.#events >= eventsMax) throw new InvariantError(`the simulation did not finish within ${eventsMax} events`);
       this.#nowNs = this.#queue.nextNs;
       this.#events += 1;
       this.#queue.take()();

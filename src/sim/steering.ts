@@ -13,11 +13,17 @@ import { isBearable } from './faults/membership.ts';
 import type { ChangeReply } from './node.ts';
 import type { Simulation } from './simulation.ts';
 
-/** As in a real run: a change may have to wait for an election, and for nodes that are sent everything. */
+/**
+ * The time limit in election timeouts, as in a real run: a change may wait for an election and for
+ * new nodes to catch up.
+ */
 const ELECTIONS_MAX = 15;
 const AGAIN_NS = 100 * MILLISECOND;
 
-/** Members of a simulated cluster, changed as an operator would: by asking whoever leads, again and again. */
+/**
+ * Creates the membership control of a simulated cluster. Like an operator, it retries at the
+ * current leader.
+ */
 export function membershipOf(
   sim: Simulation,
   cluster: SimCluster,
@@ -51,9 +57,9 @@ async function change(
   const { electionTimeout, requestTimeoutNs } = cluster.profile.node;
   const startedNs = sim.now();
   const endNs = startedNs + ELECTIONS_MAX * electionTimeout.maxNs;
-  let outcome: AdminOutcome = { type: 'refused', error: 'no node led that could be asked' };
+  let outcome: AdminOutcome = { type: 'refused', error: 'no leader was available' };
   let attempts = 0;
-  // Of damaged disks nothing can be promised: nobody asks for a majority of them.
+  // Never request a configuration whose quorum depends on damaged disks.
   while (isBearable(cluster, voters) && sim.now() < endNs) {
     const leader = cluster.nodes.find((node) => String(node) === cluster.leader);
     if (leader !== undefined) {
@@ -82,7 +88,10 @@ function outcomeOf(reply: ChangeReply): AdminOutcome {
   }
 }
 
-/** Leadership is handed over as an operator would have it: by asking whoever leads, again and again. */
+/**
+ * Creates the leadership control of a simulated cluster. Like an operator, it retries at the
+ * current leader.
+ */
 export function leadershipOf(sim: Simulation, cluster: SimCluster): LeadershipControl {
   return { transfer: (to) => transfer(sim, cluster, to) };
 }
@@ -90,7 +99,7 @@ export function leadershipOf(sim: Simulation, cluster: SimCluster): LeadershipCo
 async function transfer(sim: Simulation, cluster: SimCluster, to: Name): Promise<AdminRequest> {
   const startedNs = sim.now();
   const endNs = startedNs + ELECTIONS_MAX * cluster.profile.node.electionTimeout.maxNs;
-  let outcome: AdminOutcome = { type: 'refused', error: 'no node led that could be asked' };
+  let outcome: AdminOutcome = { type: 'refused', error: 'no leader was available' };
   let attempts = 0;
   let termBefore: number | undefined;
   const ended = (last: AdminOutcome): AdminRequest => {
@@ -112,7 +121,9 @@ async function transfer(sim: Simulation, cluster: SimCluster, to: Name): Promise
   }
 }
 
-/** A machine without power says nothing: nobody waits for ever. */
+/**
+ * Sends one transfer request. It needs a timeout because a machine without power never responds.
+ */
 function submitted(
   sim: Simulation,
   cluster: SimCluster,

@@ -1,20 +1,20 @@
 import type { NodeId } from '../raft/core/types.ts';
 
-/** Something happened that must never happen. */
+/** A violation of an invariant. */
 export interface Violation {
-  /** Which invariant, by its name: `election-safety`, `log-matching`, … */
+  /** The invariant's id, such as `election-safety` or `log-matching`. */
   readonly invariant: string;
-  /** Where it stands: `Raft §5.2, Figure 3`. */
+  /** The source of the invariant, such as `Raft §5.2, Figure 3`. */
   readonly section: string;
-  /** What was seen, a whole sentence with terms, indexes and nodes. */
+  /** An explanation that names the terms, indexes and nodes involved. */
   readonly sentence: string;
-  /** Nanoseconds of simulated time. */
+  /** The simulated time of the violation. */
   readonly atNs: number;
-  /** The nodes it is about. */
+  /** The nodes involved. */
   readonly nodes: readonly NodeId[];
 }
 
-/** Ends a simulation at the event that broke an invariant. */
+/** Ends a simulation at the event that violated an invariant. */
 export class ViolationError extends Error {
   override readonly name = 'ViolationError';
   readonly violation: Violation;

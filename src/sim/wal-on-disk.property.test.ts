@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { isRefused, WalLives } from './testing/wal-lives.ts';
 
-/** What must have happened at least so often, or the test proves little. */
+/** The cases that the seeds must each reach several times, or the test would prove little. */
 const OCCURS = [
   'torn-none',
   'torn-prefix',
@@ -54,7 +54,7 @@ function add(sum: Map<string, number>, lives: WalLives): void {
   for (const [what, count] of lives.counts) sum.set(what, (sum.get(what) ?? 0) + count);
 }
 
-test('whatever was called durable, or recovered once, is there after any crash, in order; nothing else is', async () => {
+test('after any crash the WAL holds exactly the durable or previously recovered entries, in order', async () => {
   const sum = new Map<string, number>();
   for (let seed = 1; seed <= 1500; seed++) {
     const lives = new WalLives(seed);
@@ -67,10 +67,10 @@ test('whatever was called durable, or recovered once, is there after any crash, 
     add(sum, lives);
   }
   const rare = OCCURS.filter((what) => (sum.get(what) ?? 0) < 5);
-  expect(rare, 'nothing of this is left to luck').toEqual([]);
+  expect(rare, 'cases that occurred too rarely').toEqual([]);
 });
 
-test('a bit that flips in a batch with a later one behind it is refused, or did no harm', async () => {
+test('WAL recovery rejects a bit flip in a non-final batch unless the batch is no longer needed', async () => {
   const counts = { refused: 0, whole: 0 };
   for (let seed = 1; seed <= 500; seed++) {
     const lives = new WalLives(seed);
@@ -78,15 +78,15 @@ test('a bit that flips in a batch with a later one behind it is refused, or did 
     if (!(await lives.flip())) continue;
     const wasRefused = await isRefused(lives);
     counts[wasRefused ? 'refused' : 'whole'] += 1;
-    // What was refused once is refused again; what was not is whole the second time, too.
-    expect(await isRefused(lives), `seed ${seed}, and again`).toBe(wasRefused);
+    // A second recovery must reach the same result.
+    expect(await isRefused(lives), `seed ${seed}, second recovery`).toBe(wasRefused);
   }
   expect(counts.refused).toBeGreaterThan(200);
-  // It was in a segment of which nothing is needed any more: a snapshot holds what it held.
+  // In these cases the flip hit a segment that a snapshot had made obsolete.
   expect(counts.whole).toBeLessThan(counts.refused / 2);
 });
 
-test('a log without one of its segments is refused, or whole all the same', async () => {
+test('WAL recovery rejects a log with a missing segment unless no entry was lost', async () => {
   const counts = { refused: 0, whole: 0 };
   for (let seed = 1; seed <= 500; seed++) {
     const lives = new WalLives(seed);
@@ -96,6 +96,6 @@ test('a log without one of its segments is refused, or whole all the same', asyn
     counts[(await isRefused(lives)) ? 'refused' : 'whole'] += 1;
   }
   expect(counts.refused).toBeGreaterThan(200);
-  // A recovery left a copy of its only batch.
+  // In these cases an earlier recovery had copied the segment's only batch.
   expect(counts.whole).toBeGreaterThan(5);
 });

@@ -10,7 +10,7 @@ function entry(index: number): Entry {
   return { index: logIndex(index), term: term(1), kind: 'command', data };
 }
 
-/** Settles when the entry is durable, rejects when the log has failed. */
+/** Opens the WAL. `persist` resolves when the entry is durable and rejects if the WAL fails. */
 async function open(
   lone: LoneDisk,
   node: string = 'n1',
@@ -37,7 +37,7 @@ async function open(
 
 const SEEDS = Array.from({ length: 40 }, (_, i) => i + 1);
 
-test('a batch whose sync failed, and which the page cache still shows, is written again before it is relied on', async () => {
+test('WAL recovery rewrites a batch that is only in the page cache after a failed fsync', async () => {
   let relied = 0;
   for (const seed of SEEDS) {
     const lone = new LoneDisk(seed);
@@ -56,7 +56,7 @@ test('a batch whose sync failed, and which the page cache still shows, is writte
   expect(relied).toBeGreaterThan(10);
 });
 
-test('a name whose sync failed is made anew before the segment is relied on', async () => {
+test("WAL recovery recreates a segment's directory entry after a failed directory sync", async () => {
   for (const seed of SEEDS) {
     const lone = new LoneDisk(seed);
     await lone.drive(async () => {
@@ -68,7 +68,7 @@ test('a name whose sync failed is made anew before the segment is relied on', as
         for (;;) await persist(++last);
       };
       let last = 0;
-      // Whichever begins a segment.
+      // Persist entries until one starts a new segment.
       await expect(persistAll()).rejects.toThrow(/sync-directory/);
       expect(last).toBeGreaterThan(1);
       lone.tap = () => {};
@@ -82,7 +82,7 @@ test('a name whose sync failed is made anew before the segment is relied on', as
   }
 });
 
-test('a leftover segment that comes back after its removal disturbs nobody', async () => {
+test('WAL recovery ignores a leftover segment that reappears after its removal', async () => {
   const lone = new LoneDisk(1);
   await lone.drive(async () => {
     const { persist } = await open(lone);
@@ -95,7 +95,7 @@ test('a leftover segment that comes back after its removal disturbs nobody', asy
       Array.from({ length: last }, (_, i) => i + 1).find((number) => !numbers.includes(number)),
       'a segment has more than one batch',
     );
-    // Between two segments, where an interrupted write once began one.
+    // Create a file between two segments, as an interrupted write would leave it.
     handle.append(segmentName(between), new Uint8Array(100));
     await handle.sync(segmentName(between));
     await handle.syncDirectory();
@@ -104,7 +104,7 @@ test('a leftover segment that comes back after its removal disturbs nobody', asy
   });
 });
 
-test('a segment in name only, beyond the end of the log, says that the log went on: refused', async () => {
+test('WAL recovery rejects an empty segment beyond the end of the log as evidence of lost data', async () => {
   const lone = new LoneDisk(1);
   await lone.drive(async () => {
     const { persist } = await open(lone);
@@ -116,12 +116,12 @@ test('a segment in name only, beyond the end of the log, says that the log went 
   });
 });
 
-test('a full disk or a failed read at the start refuses to start, and changes nothing', async () => {
+test('WAL recovery fails on a full disk or a read error without losing entries', async () => {
   const lone = new LoneDisk(1);
   await lone.drive(async () => {
     const { persist } = await open(lone);
     for (let i = 1; i <= 5; i++) await persist(i);
-    // A start gives back what was prepared.
+    // Recovery frees the preallocated segment.
     await open(lone);
     for (const free of [0, 50, 100]) {
       const heal = lone.disk.full(free);
@@ -136,13 +136,13 @@ test('a full disk or a failed read at the start refuses to start, and changes no
   });
 });
 
-test('a directory that belongs to another node stays as it is', async () => {
+test("WAL recovery rejects another node's directory and leaves it unchanged", async () => {
   const lone = new LoneDisk(1);
   await lone.drive(async () => {
     const { persist } = await open(lone);
     await persist(1);
     const before = lone.disk.settledFiles();
-    await expect(open(lone, 'n2')).rejects.toThrow(/belongs to node n1/);
+    await expect(open(lone, 'n2')).rejects.toThrow(/node n1/);
     expect(lone.disk.settledFiles()).toEqual(before);
   });
 });

@@ -30,7 +30,7 @@ import { PORT_CALLS } from '../node-ports.ts';
 const nodes = ['n1', 'n2', 'n3'].map(nodeId);
 const [n1, n2] = [nodeId('n1'), nodeId('n2')];
 
-/** Three nodes that run, and what is counted of what they do. */
+/** Feeds synthetic steps of three nodes to a coverage observer. */
 class Counted {
   readonly coverage = makeCoverage({ nodes });
   readonly #last = new Map<NodeId, Ready>();
@@ -46,7 +46,9 @@ class Counted {
     return this;
   }
 
-  /** A step, in which what is not said stays as it was. */
+  /**
+   * Reports a step. Role, term, leader and indexes default to those of the node's previous step.
+   */
   step(node: NodeId, said: Partial<Ready>, inputs: readonly Input[] = []): this {
     const { role, term: at, leader, commitIndex, lastIndex } = this.#last.get(node) ?? READY;
     const ready = { ...READY, role, term: at, leader, commitIndex, lastIndex, ...said };
@@ -60,7 +62,7 @@ class Counted {
     return this.step(node, { role: 'leader', leader: node, messages: [append(n2, { at })] });
   }
 
-  /** What was counted beside what `but` names. */
+  /** Returns the non-zero counters, except those in `but`. */
   counted(...but: readonly CoverageName[]): Partial<Record<CoverageName, number>> {
     const counts = this.coverage.counts();
     return Object.fromEntries(
@@ -135,7 +137,7 @@ const from = (node: NodeId, message: Message): Input => ({ type: 'message', from
 
 const ELECTED: readonly CoverageName[] = ['election-started', 'election-won'];
 
-test('elections, lost and won, and how leaders step down (§5.2, thesis §6.2)', () => {
+test('coverage counts lost and won elections and leader step-downs (§5.2, thesis §6.2)', () => {
   const seen = new Counted();
   const preVote = { to: n2, message: ask(true, 1, { index: 0, term: 0 }) };
   seen.step(n1, { role: 'pre-candidate', messages: [preVote] });
@@ -154,7 +156,7 @@ test('elections, lost and won, and how leaders step down (§5.2, thesis §6.2)',
   });
 });
 
-test('two candidates that fail split the vote; one that follows gives way (§5.2)', () => {
+test('coverage counts a split vote when two candidates fail, and a candidate that yields (§5.2)', () => {
   const seen = new Counted();
   for (const node of nodes) {
     seen.step(node, { role: 'candidate', term: term(4), hardState: hard(4, node) });
@@ -174,7 +176,7 @@ test.each([
   ['vote-refused-older-term', ask(false, 1, { index: 9, term: 1 })],
   ['vote-refused-disturbance', ask(false, 3, { index: 9, term: 2 })],
   ['vote-refused-given-already', ask(false, 2, { index: 9, term: 2 })],
-] as const)('%s: the reason why a vote is refused (§5.4.1, §6, thesis §9.6)', (name, message) => {
+] as const)('coverage counts a rejected vote as %s (§5.4.1, §6, thesis §9.6)', (name, message) => {
   const seen = new Counted().start(n1, 1, logOf(1, 2));
   seen.step(n1, { term: term(2), hardState: hard(2, 'n3') });
   const { preVote } = message as { preVote: boolean };
@@ -184,7 +186,7 @@ test.each([
   expect(seen.counted()).toEqual(expected);
 });
 
-test('vote-refused-older-log: nobody else has the vote (§5.4.1)', () => {
+test('coverage attributes a rejected vote to an outdated log if the voter has not voted (§5.4.1)', () => {
   const seen = new Counted().start(n1, 1, logOf(1, 2)).step(n1, { term: term(3) });
   const answer = { to: n2, message: refusal(false, 3) };
   const asked = from(n2, ask(false, 3, { index: 9, term: 1 }));
@@ -192,7 +194,7 @@ test('vote-refused-older-log: nobody else has the vote (§5.4.1)', () => {
   expect(seen.counted()).toEqual({ 'vote-refused-older-log': 1 });
 });
 
-test('what followers make of appends: truncated, rejected, repeated, too old (§5.3)', () => {
+test('coverage counts truncating, rejected, repeated and stale appends at a follower (§5.3)', () => {
   const seen = new Counted().start(n1, 1, logOf(1, 1, 1)).step(n1, { term: term(2) });
   const repeated = append(n1, { at: 2, entries: logOf(1, 1, 1) }).message;
   seen.step(n1, {}, [from(n2, repeated)]);
@@ -211,7 +213,7 @@ test('what followers make of appends: truncated, rejected, repeated, too old (§
   });
 });
 
-test('how leaders replicate: batched, ahead of answers, probing (§5.3, thesis §10.2.1)', () => {
+test("coverage counts a leader's batched, pipelined and probing appends (§5.3, thesis §10.2.1)", () => {
   const seen = new Counted().lead(n1, 1);
   seen.step(n1, { messages: [append(n2, { at: 1, entries: logOf(1, 1) })] });
   seen.step(n1, { messages: [append(n2, { at: 1, entries: [entry(3, 1)] })] });
@@ -226,20 +228,20 @@ test('how leaders replicate: batched, ahead of answers, probing (§5.3, thesis �
   });
 });
 
-test('an older term is committed with a newer entry, once: not again by the next leader (§5.4.2)', () => {
+test('coverage counts the commit of an older-term entry only once across leaders (§5.4.2)', () => {
   const seen = new Counted().lead(n1, 2);
   seen.step(n1, { committed: logOf(1, 2), commitIndex: logIndex(2) });
   seen.lead(n2, 3).step(n2, { committed: logOf(1, 2, 3), commitIndex: logIndex(3) });
   expect(seen.counted(...ELECTED)).toEqual({ 'older-term-committed-with-newer': 1 });
 });
 
-test('Figure 8: a later leader brings older entries to a majority (§5.4.2)', () => {
+test('coverage counts Figure 8 when a later leader replicates older entries to a majority (§5.4.2)', () => {
   const seen = new Counted().start(n1, 1, logOf(1, 2)).lead(n1, 4);
   seen.step(n2, { term: term(4), entries: logOf(1, 2) });
   expect(seen.counted(...ELECTED)).toEqual({ 'figure-8': 2 });
 });
 
-test('reads wait for the first commit, join a round, and are refused (§8, thesis §6.4)', () => {
+test('coverage counts reads that wait for a commit, share a round or are rejected (§8, thesis §6.4)', () => {
   const seen = new Counted().lead(n1, 1);
   const read: Input = { type: 'read', id: 1 };
   seen.step(n1, {}, [read]);
@@ -269,7 +271,7 @@ const answerTo = (lease: boolean, readIndex?: number): Message => ({
   lease,
 });
 
-test('what followers ask, and what becomes of it (thesis §6.4)', () => {
+test('coverage counts the read index requests of followers and their outcomes (thesis §6.4)', () => {
   const seen = new Counted().step(n2, { leader: n1 });
   seen.step(n2, { messages: [{ to: n1, message: question(false) }] });
   const confirmed = [1, 2].map((id) => ({ id, readIndex: logIndex(1) }));
@@ -286,7 +288,7 @@ test('what followers ask, and what becomes of it (thesis §6.4)', () => {
   });
 });
 
-test('reads by a lease, and without one (thesis §6.4.1)', () => {
+test('coverage counts lease reads and their fallback to a quorum round (thesis §6.4.1)', () => {
   const seen = new Counted().lead(n1, 1);
   const lease: Input = { type: 'read', id: 1, lease: true };
   const byLease = { id: 1, readIndex: logIndex(1), leaseEndNs: 9 };
@@ -303,7 +305,7 @@ test('reads by a lease, and without one (thesis §6.4.1)', () => {
   });
 });
 
-test('how leadership is handed over, and how not (thesis §3.10)', () => {
+test('coverage counts completed, aborted and rejected leadership transfers (thesis §3.10)', () => {
   const seen = new Counted().lead(n1, 1);
   const wish = from(n1, { type: 'timeout-now', term: term(1) });
   seen.step(n1, { transfers: [{ id: 1, type: 'refused', why: '' }] });
@@ -343,14 +345,14 @@ test('how leadership is handed over, and how not (thesis §3.10)', () => {
   });
 });
 
-test('a proposal whose entry another leader replaced; one that nobody took (§5.3)', () => {
+test('coverage counts proposals that are rejected or replaced by another leader (§5.3)', () => {
   const seen = new Counted().lead(n1, 1);
   seen.step(n1, { accepted: [{ id: 1, index: logIndex(1), term: term(1) }], refused: [2] });
   seen.coverage.applied?.({ node: n1, number: 1 }, entry(1, 2), undefined);
   expect(seen.counted(...ELECTED)).toEqual({ 'proposal-refused': 1, 'proposal-replaced': 1 });
 });
 
-test('what becomes of requests: forwarded, answered late or never, lost with their node', () => {
+test('coverage counts forwarded, timed-out and lost client requests', () => {
   const seen = new Counted().step(n2, { leader: n1 });
   const { coverage } = seen;
   const life = { node: n2, number: 1 };
@@ -359,7 +361,7 @@ test('what becomes of requests: forwarded, answered late or never, lost with the
     type: 'command',
     command: { type: 'put', key: 'k', value: 'v' },
   } as const;
-  const late: Answer = { type: 'refused', error: 'no answer from the cluster in time' };
+  const late: Answer = { type: 'refused', error: TIMED_OUT };
   coverage.submitted?.(life, 1, write);
   coverage.answered?.(life, 1, late);
   coverage.submitted?.({ node: n1, number: 1 }, 2, read);
@@ -379,7 +381,7 @@ test('what becomes of requests: forwarded, answered late or never, lost with the
   });
 });
 
-test('what entries do is counted once, wherever they are applied', () => {
+test('coverage counts the effect of an entry once, even if several nodes apply it', () => {
   const seen = new Counted();
   const { coverage } = seen;
   const counted = (index: number, command: Command, applied: Partial<Applied>): void => {
@@ -416,7 +418,7 @@ test('what entries do is counted once, wherever they are applied', () => {
   });
 });
 
-test('a number of a session that is asked for again, at any node, and answered (thesis §6.3)', () => {
+test('coverage counts a session retry that succeeds at another node (thesis §6.3)', () => {
   const seen = new Counted().step(n1, { leader: n1 }).step(n2, { leader: n2 });
   const { coverage } = seen;
   const session = { id: 7, sequence: 1, acknowledged: 0 };
@@ -430,7 +432,7 @@ test('a number of a session that is asked for again, at any node, and answered (
   expect(seen.counted()).toEqual({ 'session-retry-answered': 1 });
 });
 
-test('what becomes of lives and their logs', () => {
+test('coverage counts stops, restarts, group commits and segment rotations', () => {
   const seen = new Counted();
   const { coverage } = seen;
   const life = { node: n1, number: 1 };
@@ -456,7 +458,7 @@ test('what becomes of lives and their logs', () => {
   });
 });
 
-test('what faults and chance tell is counted by its name, and a crash by its call as well', () => {
+test('coverage counts environment events by kind, and crashes also by port call', () => {
   const seen = new Counted();
   seen.coverage.happened?.({ kind: 'message-lost', node: n1 });
   seen.coverage.happened?.({ kind: 'crashed-at-port', node: n1, call: 'Disk.sync' });
@@ -467,13 +469,13 @@ test('what faults and chance tell is counted by its name, and a crash by its cal
   });
 });
 
-test('every counter of the disks and every call of a port has its line in the list', () => {
+test('every disk counter and port call has a coverage counter with a description', () => {
   const calls = PORT_CALLS.map((call) => `crashed-at-${call}`);
   expect(Object.keys(COVERAGE)).toEqual(expect.arrayContaining([...DISK_COUNTERS, ...calls]));
   for (const { says } of Object.values(COVERAGE)) expect(says).toMatch(/^[a-zA-Z].{10,}[^.]$/);
 });
 
-test('what was never met is named, but for what needs more nodes', () => {
+test('the list of uncovered counters omits those that need a larger cluster', () => {
   const counts = noCounts();
   expect(neverCounted(counts)).toContain('split-vote');
   expect(neverCounted(counts, 2)).not.toContain('split-vote');

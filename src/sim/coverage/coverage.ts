@@ -16,28 +16,27 @@ import type { Life, SimObserver, Stop } from '../observer.ts';
 
 export { COVERAGE, COVERAGE_NAMES, type Counter, type CoverageName } from './names.ts';
 
-/** How often each thing happened, by the names of `COVERAGE`. */
+/** The value of each `COVERAGE` counter. */
 export type Counts = Record<CoverageName, number>;
 
 export interface Coverage extends SimObserver {
-  /** So far; a copy. */
+  /** Returns a copy of the current counts. */
   counts(): Counts;
 }
 
-/** All of them, at 0. */
 export function noCounts(): Counts {
   return Object.fromEntries(COVERAGE_NAMES.map((name) => [name, 0])) as Counts;
 }
 
-/** Counts are summed over the runs of a search. */
+/** Adds the counts of one run to `sum`. */
 export function addCounts(sum: Counts, counts: Counts): void {
   for (const name of COVERAGE_NAMES) sum[name] += counts[name];
 }
 
 /**
- * What a large search should have met and did not, by name.
+ * Returns the counters that are zero although a large search should reach them.
  *
- * @param nodes - the size of all clusters, where it was one: some things need more nodes
+ * @param nodes - the fixed cluster size, if any; counters that need more nodes are omitted
  */
 export function neverCounted(counts: Counts, nodes: number = Infinity): readonly CoverageName[] {
   return COVERAGE_NAMES.filter((name) => {
@@ -47,16 +46,16 @@ export function neverCounted(counts: Counts, nodes: number = Infinity): readonly
 }
 
 interface SeenLife extends SeenNode {
-  /** The segment that it wrote to last. */
+  /** The segment that the node last wrote to. */
   file: string | undefined;
-  /** It has read its disk. */
+  /** Whether the node has finished recovery. */
   isServing: boolean;
-  /** Requests without an answer: true for those that were handed to the leader. */
+  /** The pending requests by id. The value is true if the request was forwarded to the leader. */
   requests: Map<number, boolean>;
   readonly snapshots: SeenSnapshots;
 }
 
-/** Counts what happens in a simulated run: what faults and chance tell, and what steps show. */
+/** Creates an observer that counts the environment events and Raft situations of a run. */
 export function makeCoverage(parts: { readonly nodes: readonly NodeId[] }): Coverage {
   const counts = noCounts();
   const lives = new Map(parts.nodes.map((node): [NodeId, SeenLife] => [node, seenLife(node)]));
@@ -67,7 +66,7 @@ export function makeCoverage(parts: { readonly nodes: readonly NodeId[] }): Cove
   };
   let lastApplied = 0;
   const sessions = new SeenSessions(counts);
-  const of = (node: NodeId): SeenLife => defined(lives.get(node), 'one of the nodes');
+  const of = (node: NodeId): SeenLife => defined(lives.get(node), 'the node is in the cluster');
   return {
     counts: () => ({ ...counts }),
     snapshot({ node }, event) {

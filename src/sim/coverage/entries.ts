@@ -6,7 +6,7 @@ import type { CoverageName } from './names.ts';
 
 type Counts = Record<CoverageName, number>;
 
-/** An entry that nobody applied before. */
+/** Counts the effects of an entry that is applied for the first time in the cluster. */
 export function countApplied(
   counts: Counts,
   { data }: Entry,
@@ -29,11 +29,11 @@ export function countApplied(
   if (type === 'txn') counts[result.applied ? 'txn-succeeded' : 'txn-failed-branch'] += 1;
 }
 
-/** Which numbers of sessions were asked for, by whom they were asked for again, and what came of it. */
+/** Tracks session sequence numbers in order to count retries that succeed. */
 export class SeenSessions {
   readonly #counts: Counts;
-  readonly #asked = new Set<string>();
-  /** Requests that repeat a number. */
+  readonly #sequences = new Set<string>();
+  /** The pending requests that repeat a sequence number, by node. */
   readonly #retries = new Map<NodeId, Set<number>>();
 
   constructor(counts: Counts) {
@@ -43,7 +43,7 @@ export class SeenSessions {
   submitted(node: NodeId, request: number, what: Request): void {
     if (what.type !== 'command' || what.session === undefined) return;
     const number = `${what.session.id}/${what.session.sequence}`;
-    if (!this.#asked.has(number)) return void this.#asked.add(number);
+    if (!this.#sequences.has(number)) return void this.#sequences.add(number);
     const retries = this.#retries.get(node) ?? new Set();
     this.#retries.set(node, retries.add(request));
   }

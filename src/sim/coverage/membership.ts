@@ -4,7 +4,7 @@ import type { Input, Ready } from '../../raft/core/types.ts';
 import type { Counts } from './coverage.ts';
 import type { SeenNode } from './steps.ts';
 
-/** Counts what a step shows of changes of the membership; `seen` is as it was before the step. */
+/** Counts the membership events of a step. `seen` is the node's state before the step. */
 export function countMembership(
   counts: Counts,
   seen: SeenNode,
@@ -29,7 +29,7 @@ export function countMembership(
   seen.configurationIndex = ready.configurationIndex;
 }
 
-/** It led until its configuration, of which it is no part, was committed. */
+/** Returns whether the node's configuration is committed and excludes the node as a voter. */
 export function hasLeft({ node }: SeenNode, ready: Ready): boolean {
   const { configuration, configurationIndex, commitIndex } = ready;
   return !isVoter(configuration, node) && configurationIndex <= commitIndex;
@@ -38,7 +38,7 @@ export function hasLeft({ node }: SeenNode, ready: Ready): boolean {
 function countStranger(counts: Counts, seen: SeenNode, from: SeenNode['node'], ready: Ready): void {
   const { configuration } = ready;
   if (isMember(configuration, from)) return;
-  // Who knows nobody yet cannot say who left.
+  // A node without a configuration cannot know that the candidate was removed.
   if (members(configuration).length > 0) counts['removed-node-asked-for-vote'] += 1;
   const isGranted = ready.messagesAfterSync.some(
     ({ to, message }) =>

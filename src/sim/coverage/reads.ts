@@ -3,9 +3,9 @@ import type { Counts } from './coverage.ts';
 import type { SeenNode } from './steps.ts';
 
 /**
- * Counts questions for a read index, answers to them, and reads by a lease.
+ * Counts read index requests, their responses and lease reads.
  *
- * @returns how many reads more a leader has to confirm by a round
+ * @returns the number of new reads that a leader must confirm with a quorum round
  */
 export function countReadIndex(counts: Counts, inputs: readonly Input[], ready: Ready): number {
   const { role, reads, messages, commitIndex } = ready;
@@ -46,7 +46,7 @@ export function countReadIndex(counts: Counts, inputs: readonly Input[], ready: 
   return taken - byLease;
 }
 
-/** Counts transfers of leadership: how they end, and what they bring about. */
+/** Counts the outcomes and side effects of leadership transfers. */
 export function countTransfers(
   counts: Counts,
   seen: SeenNode,

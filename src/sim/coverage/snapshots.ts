@@ -3,12 +3,15 @@ import type { Input, Ready } from '../../raft/core/types.ts';
 import type { SnapshotEvent } from '../../raft/driver/ports.ts';
 import type { Counts } from './coverage.ts';
 
-/** What coverage remembers of a node's snapshots while they are under way. */
+/** The state of a node's snapshots in progress, as tracked by coverage. */
 export interface SeenSnapshots {
   isTaking: boolean;
-  /** A chunk came, and the snapshot is neither given up nor installed, its log on the disk. */
+  /**
+   * The progress of an incoming snapshot. It resets when the snapshot is aborted or durably
+   * installed.
+   */
   receiving: 'nothing' | 'chunks' | 'whole';
-  /** The write that makes the log durable which begins behind an installed snapshot. */
+  /** The number of the write that makes the log reset durable after a snapshot is installed. */
   installing: number;
 }
 
@@ -75,7 +78,7 @@ export function countSnapshotStep(
   }
 }
 
-/** The node went down. */
+/** Counts the snapshot operations that a node's stop interrupted. */
 export function countSnapshotStop(counts: Counts, seen: SeenSnapshots): void {
   if (seen.isTaking) counts['crash-while-snapshotting'] += 1;
   if (seen.receiving === 'chunks') counts['crash-while-receiving'] += 1;

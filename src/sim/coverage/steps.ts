@@ -13,42 +13,42 @@ import { countMembership, hasLeft } from './membership.ts';
 import type { Counts } from './coverage.ts';
 import { countReadIndex, countTransfers } from './reads.ts';
 
-/** What coverage remembers of a node between its steps. */
+/** The state of a node that coverage tracks between steps. */
 export interface SeenNode {
   readonly node: NodeId;
   role: Role;
   term: number;
   leader: NodeId | undefined;
   votedFor: NodeId | undefined;
-  /** Terms of its log, by index; it may begin behind a snapshot. */
+  /** The term of each log entry, by index. Entries before a snapshot are missing. */
   terms: (number | undefined)[];
-  /** Appends with entries since the last answer, by follower. */
+  /** The number of non-empty appends sent to each follower since its last response. */
   unanswered: Map<NodeId, number>;
-  /** The newest round that it asked for as a leader; -1 before its first message. */
+  /** The leader's latest read round, or -1 before its first message. */
   round: number;
-  /** Reads that it took as a leader and has opened no round for. */
+  /** The number of reads at the leader that are waiting for a round to start. */
   waitingReads: number;
-  /** Whom it hands its leadership over to. */
+  /** The target of the current leadership transfer. */
   transferee: NodeId | undefined;
-  /** The last term for which it stood by its leader's wish. */
+  /** The last term in which the node campaigned as a transfer target. */
   transferTerm: number;
-  /** Own proposals that are not applied yet: terms by index. */
+  /** The terms of the node's unapplied proposals, by index. */
   proposals: Map<number, number>;
-  /** In force in its log, and where that stands. */
+  /** The active configuration and its log index. */
   configuration: Configuration;
   configurationIndex: number;
 }
 
-/** What the nodes of a cluster have in common. */
+/** The cluster-wide state that coverage tracks. */
 export interface SeenCluster {
   readonly nodes: SeenNode[];
-  /** The highest index that anybody has committed. */
+  /** The highest index that any node has committed. */
   committed: number;
-  /** How many stood for election in a term, and whether one won. */
+  /** The number of candidates and the election outcome of each term. */
   readonly candidacies: Map<number, { count: number; failed: number; isWon: boolean }>;
 }
 
-/** Counts what a step shows; brings what is remembered up to date. */
+/** Counts the events of a step and updates the tracked state. */
 export function countStep(
   counts: Counts,
   cluster: SeenCluster,
@@ -105,7 +105,7 @@ export function countStep(
   seen.transferee = ready.transferee;
 }
 
-/** @returns 1 when the answer may say that it does not fit */
+/** Returns 1 if the append may be rejected for a log mismatch, otherwise 0. */
 function countAppend(counts: Counts, seen: SeenNode, message: AppendEntries, ready: Ready): number {
   if (message.term < ready.term) {
     counts['append-of-older-term'] += 1;
@@ -162,7 +162,7 @@ function asksPreVotes({ messages }: Ready): boolean {
   return message?.type === 'request-vote' && message.preVote;
 }
 
-/** @returns the newest round of the appends; -1 when there are none */
+/** Returns the latest read round among the appends, or -1 if there are none. */
 function countMessages(counts: Counts, seen: SeenNode, ready: Ready, rejectable: number): number {
   let rejected = 0;
   let round = -1;
@@ -181,7 +181,7 @@ function countMessages(counts: Counts, seen: SeenNode, ready: Ready, rejectable:
   return round;
 }
 
-/** All reads that wait go into the round that is opened; none is opened before its own commit. */
+/** All waiting reads join the next round. A leader starts no round before its first commit. */
 function countReads(counts: Counts, seen: SeenNode, reads: number, round: number): void {
   const waiting = seen.waitingReads + reads;
   const isOpened = round > seen.round && seen.round >= 0;
@@ -197,7 +197,7 @@ function countReads(counts: Counts, seen: SeenNode, reads: number, round: number
   }
 }
 
-/** Votes, given and refused. What was asked is among the inputs, and the reason in what it says. */
+/** Counts granted and rejected votes. The reason for a rejection is derived from the request. */
 function countVotes(counts: Counts, seen: SeenNode, inputs: readonly Input[], ready: Ready): void {
   for (const { to, message } of ready.messagesAfterSync) {
     if (message.type !== 'vote-response') continue;
@@ -220,7 +220,7 @@ function countVotes(counts: Counts, seen: SeenNode, inputs: readonly Input[], re
     if (asked === undefined) continue;
     const { votedFor } = ready.hardState ?? seen;
     if (asked.term < ready.term) counts['vote-refused-older-term'] += 1;
-    // Its term is not even taken over.
+    // The voter did not even adopt the candidate's term.
     else if (asked.term > ready.term) counts['vote-refused-disturbance'] += 1;
     else if (votedFor !== undefined && votedFor !== to) counts['vote-refused-given-already'] += 1;
     else counts['vote-refused-older-log'] += 1;
@@ -264,7 +264,10 @@ function countEntries(
   }
 }
 
-/** Raft §5.4.2, Figure 8 (c): this copy makes a majority, and counting must not commit the entry for that. */
+/**
+ * Returns whether this copy completes a majority for an entry that counting replicas must not
+ * commit (Raft §5.4.2, Figure 8c).
+ */
 function isFigure8(
   { nodes, committed }: SeenCluster,
   { node, configuration }: SeenNode,

@@ -1,4 +1,4 @@
-/** Bytes that grow at their end without copying what is there each time. */
+/** A byte buffer with amortized appends. */
 export class GrowingBytes {
   #buffer = new Uint8Array(0);
   #size = 0;
@@ -7,17 +7,17 @@ export class GrowingBytes {
     return this.#size;
   }
 
-  /** Writes over what is there; a gap before `at` reads as zeros. */
+  /** Overwrites or appends bytes. A gap before `at` is filled with zeros. */
   writeAt(at: number, bytes: Uint8Array): void {
     const end = at + bytes.length;
-    // Zeros only for a gap: the rest is written over at once.
+    // Zero only the gap, since the rest is overwritten immediately.
     this.extend(at);
     this.#reserve(end);
     this.#buffer.set(bytes, at);
     this.#size = Math.max(this.#size, end);
   }
 
-  /** Grows to `size` with zeros; never shrinks. */
+  /** Grows the buffer to `size` with zeros. It never shrinks. */
   extend(size: number): void {
     if (size <= this.#size) return;
     this.#reserve(size);
@@ -27,7 +27,7 @@ export class GrowingBytes {
 
   #reserve(size: number): void {
     if (size <= this.#buffer.length) return;
-    // The old buffer is left as it is: views of it stay what they were.
+    // The old buffer is not modified, so existing views keep their content.
     const grown = new Uint8Array(Math.max(size, this.#buffer.length * 2, 1024));
     grown.set(this.#buffer.subarray(0, this.#size));
     this.#buffer = grown;
@@ -37,7 +37,7 @@ export class GrowingBytes {
     this.#size = Math.min(this.#size, size);
   }
 
-  /** A view: it changes when these bytes are written over. */
+  /** Returns a view, which reflects later overwrites. */
   view(from: number = 0, to: number = this.#size): Uint8Array {
     return this.#buffer.subarray(from, Math.min(to, this.#size));
   }
@@ -46,7 +46,7 @@ export class GrowingBytes {
     return this.#buffer.slice(0, this.#size);
   }
 
-  /** @param mask - the bits of the byte `at` that change; does nothing behind the end */
+  /** Flips the bits in `mask` of the byte at `at`. Has no effect beyond the end. */
   flip(at: number, mask: number): void {
     if (at < this.#size) this.#buffer[at] = (this.#buffer[at] ?? 0) ^ mask;
   }

@@ -7,20 +7,22 @@ interface NameChange {
   readonly sequence: number;
   readonly change: NameFate['change'];
   readonly name: string;
-  /** The file that has the name from now on; undefined when nobody has. */
+  /** The file that the name now refers to. Undefined for a removal. */
   readonly file: SimFile | undefined;
-  /** A name that goes away in the same instant. */
+  /** The old name that a rename removes atomically. */
   readonly from?: string;
 }
 
-/** Names of files: those that processes see, those on the platter, and the changes between. */
+/**
+ * A simulated directory: the names that processes see, the durable names, and the unsynced changes.
+ */
 export class SimDirectory {
   #names = new Map<string, SimFile>();
   readonly #durable = new Map<string, SimFile>();
   #dirty: NameChange[] = [];
   #sequence = 0;
 
-  /** With these files, all durable. */
+  /** Creates a directory in which the given files are durable. */
   static of(files: readonly { readonly name: string; readonly bytes: Uint8Array }[]): SimDirectory {
     const directory = new SimDirectory();
     for (const { name, bytes } of files) {
@@ -33,7 +35,7 @@ export class SimDirectory {
     return directory;
   }
 
-  /** Changes up to this one are what a sync that begins now covers. */
+  /** The sequence number of the last change, which a sync that starts now would cover. */
   get sequence(): number {
     return this.#sequence;
   }
@@ -42,7 +44,7 @@ export class SimDirectory {
     return this.#names;
   }
 
-  /** What a power failure would leave, unsynced changes aside. */
+  /** The names that survive a power failure, ignoring unsynced changes. */
   get durable(): ReadonlyMap<string, SimFile> {
     return this.#durable;
   }
@@ -55,9 +57,9 @@ export class SimDirectory {
     this.#change({ change: 'create', name, file });
   }
 
-  /** Replaces a file that has the name `to`. */
+  /** Renames a file, replacing any file named `to`. */
   rename(from: string, to: string): void {
-    const file = defined(this.#names.get(from), `there is a file ${from}`);
+    const file = defined(this.#names.get(from), `file ${from} exists`);
     this.#change({ change: 'rename', name: to, file, from });
   }
 
@@ -65,7 +67,7 @@ export class SimDirectory {
     this.#change({ change: 'remove', name, file: undefined });
   }
 
-  /** Every file that has a name, had one, or may have one after a crash; with such a name. */
+  /** Returns every file that is visible or could reappear after a crash, with one of its names. */
   files(): ReadonlyMap<SimFile, string> {
     const files = new Map<SimFile, string>();
     for (const { name, file } of this.#dirty) if (file !== undefined) files.set(file, name);
@@ -74,19 +76,22 @@ export class SimDirectory {
     return files;
   }
 
-  /** The sync that covered all up to `sequence` is done. @returns the names that it changed */
+  /** Completes a sync of all changes up to `sequence`, and returns the affected names. */
   settle(sequence: number): readonly string[] {
     const changes = this.#take(sequence);
     for (const change of changes) apply(this.#durable, change);
     return changes.map(({ name }) => name);
   }
 
-  /** That sync failed: of what it covered any part is on the platter, and the rest never will be. */
+  /**
+   * Fails a sync: a random subset of the changes up to `sequence` becomes durable, and the rest
+   * never will.
+   */
   drop(sequence: number, random: Random): NameFate[] {
     return this.#take(sequence).map((change) => this.#decide(change, random));
   }
 
-  /** Each unsynced change may have reached the platter, whatever became of the others. */
+  /** Simulates a power failure, which each unsynced change survives independently. */
   powerFailure(random: Random): NameFate[] {
     const fates = this.#take(Infinity).map((change) => this.#decide(change, random));
     this.#names = new Map(this.#durable);

@@ -5,7 +5,9 @@ import type { Disk } from '../../raft/driver/ports.ts';
 import type { TornReport, WriteFate } from './events.ts';
 import { LoneDisk } from '../testing/lone-disk.ts';
 
-/** Contents are texts of one-byte characters: they compare, slice and sit in sets. */
+/**
+ * The model stores contents as Latin-1 strings, which are easy to compare, slice and keep in sets.
+ */
 interface Write {
   readonly at: number;
   readonly text: string;
@@ -14,9 +16,9 @@ interface Write {
 interface ModelFile {
   readonly names: string[];
   cache: string;
-  /** What the platter may hold: one text after a sync, many after a tear. */
+  /** The possible durable contents: one after a sync, several after a torn write. */
   platter: Set<string>;
-  /** Where the next append goes; only zeros follow. */
+  /** The offset of the next append. Only zeros follow it. */
   end: number;
   dirty: Write[];
 }
@@ -28,7 +30,7 @@ interface NameOp {
   readonly file: ModelFile | undefined;
 }
 
-/** The same disk, as simple as it can be: a name is never used twice. */
+/** A minimal reference model of the disk, in which a name is never reused. */
 class Model {
   names = new Map<string, ModelFile>();
   durable = new Map<string, ModelFile>();
@@ -49,7 +51,7 @@ class Model {
       const fates = report.writes.filter(({ name }) => file.names.includes(name));
       expect(fates.map(({ bytes }) => bytes)).toEqual(file.dirty.map(({ text }) => text.length));
       for (const [i, written] of file.dirty.entries()) {
-        const fate = defined(fates[i], 'one for each');
+        const fate = defined(fates[i], 'every write has a fate');
         file.platter = new Set([...file.platter].flatMap((text) => torn(text, written, fate)));
       }
       file.dirty = [];
@@ -83,7 +85,7 @@ function settle(file: ModelFile): void {
   file.dirty = [];
 }
 
-/** Everything that a fate allows. */
+/** Returns every content that a write with this fate may leave. */
 function torn(text: string, written: Write, fate: WriteFate): string[] {
   const { at, text: added } = written;
   if (fate.shape === 'none') return [text];
@@ -102,7 +104,7 @@ function torn(text: string, written: Write, fate: WriteFate): string[] {
     found = found.flatMap((one) => [one, write(one, start, sector)]);
     from = to;
   }
-  // Zeros over zeros: no sector of them is missed.
+  // A hole in a write of zeros is invisible.
   return /^\0*$/.test(added) ? found : found.filter((one) => one !== done(old, written));
 }
 
@@ -112,17 +114,17 @@ async function step(random: Random, model: Model, disk: Disk, fresh: () => strin
   const names = [...model.names.keys()];
   const roll = random.integer(0, 19);
   if (names.length === 0 || roll === 0) {
-    // Near the border between two sectors.
+    // End the file near a sector boundary.
     const text = 'x'.repeat(random.integer(480, 520));
     const platter = new Set([text]);
     const file = { names: [fresh()], cache: text, platter, end: text.length, dirty: [] };
-    const name = defined(file.names[0], 'it has one');
+    const name = defined(file.names[0], 'the file has a name');
     model.change({ change: 'create', name, file });
     disk.append(name, Buffer.from(text, 'latin1'));
     return disk.sync(name);
   }
   const name = random.pick(names);
-  const file = defined(model.names.get(name), 'it is there');
+  const file = defined(model.names.get(name), 'the file exists');
   if (roll <= 2) {
     const text = '\0'.repeat(random.integer(1, 600));
     file.dirty.push({ at: file.cache.length, text });
@@ -156,7 +158,7 @@ async function step(random: Random, model: Model, disk: Disk, fresh: () => strin
   return disk.syncDirectory();
 }
 
-test('the disk is as a simple model says, crash by crash: names, sizes, sectors', async () => {
+test('the simulated disk matches a reference model in names, sizes and sectors after every crash', async () => {
   const shapes = new Map<string, number>();
   let promised = 0;
   for (let seed = 1; seed <= 200; seed++) {
@@ -173,7 +175,7 @@ test('the disk is as a simple model says, crash by crash: names, sizes, sectors'
         for (const [name, file] of model.names) {
           const text = toText(await handle.read(name));
           if (life > 0 && file.dirty.length === 0 && file.platter.size > 1) {
-            assert(file.platter.has(text), `seed ${seed}: a tear that no fate allows`);
+            assert(file.platter.has(text), `seed ${seed}: the reported fates do not allow this content`);
             file.platter = new Set([text]);
             file.cache = text;
           }
@@ -212,7 +214,7 @@ test('the disk is as a simple model says, crash by crash: names, sizes, sectors'
       }
     }
   }
-  expect(promised, 'bytes that were said to be synced').toBeGreaterThan(10_000);
+  expect(promised, 'bytes reported as synced').toBeGreaterThan(10_000);
   for (const what of ['none', 'prefix', 'whole', 'holes']) {
     expect(shapes.get(what), what).toBeGreaterThan(50);
   }

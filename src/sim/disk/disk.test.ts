@@ -16,7 +16,7 @@ async function contents(lone: LoneDisk): Promise<Map<string, Uint8Array>> {
   });
 }
 
-test('what was synced, and whose name was synced, survives any power failure; the rest may not', async () => {
+test('synced data with a synced name survives a power failure, while unsynced data may be lost', async () => {
   const sizes = new Set<number>();
   for (let seed = 1; seed <= 60; seed++) {
     const lone = new LoneDisk(seed);
@@ -26,7 +26,7 @@ test('what was synced, and whose name was synced, survives any power failure; th
     await lone.drive(async () => {
       handle.append('a', first);
       await handle.sync('a');
-      expect(lone.disk.syncedBytes('a'), 'nobody would find it').toBe(0);
+      expect(lone.disk.syncedBytes('a'), 'the name is not durable yet').toBe(0);
       await handle.syncDirectory();
       expect(lone.disk.syncedBytes('a')).toBe(700);
       handle.append('a', second);
@@ -40,12 +40,12 @@ test('what was synced, and whose name was synced, survives any power failure; th
     expect(a.subarray(0, 700)).toEqual(first);
     expect(a.length).toBeLessThanOrEqual(2200);
     sizes.add(a.length);
-    expect(after.get('b') ?? second, 'synced, if its name came through').toEqual(second);
+    expect(after.get('b') ?? second, 'the content is intact if the name survived').toEqual(second);
   }
-  expect(sizes.size, 'tails of all lengths').toBeGreaterThan(10);
+  expect(sizes.size, 'distinct lengths of the torn tail').toBeGreaterThan(10);
 });
 
-test('a killed process leaves the page cache; its handle is dead, and what it waits for never comes', async () => {
+test("a kill keeps the page cache, and the old handle's calls are ignored and never settle", async () => {
   const lone = new LoneDisk(1);
   const old = lone.disk.attach();
   old.append('a', Uint8Array.of(1, 2, 3));
@@ -60,7 +60,7 @@ test('a killed process leaves the page cache; its handle is dead, and what it wa
   expect(hasSettled).toBe(false);
 });
 
-test('a handle is dead from its detaching on, also from within the event of a call', async () => {
+test('a disk call has no effect if an observer detaches the handle during the call', async () => {
   const lone = new LoneDisk(1);
   const handle = lone.disk.attach();
   lone.tap = (event) => {
@@ -71,7 +71,7 @@ test('a handle is dead from its detaching on, also from within the event of a ca
   expect(await contents(lone)).toEqual(new Map());
 });
 
-test('a full disk writes a prefix and says ENOSPC; room that is made can be used', async () => {
+test('a full disk writes a prefix and throws ENOSPC, and freed space can be reused', async () => {
   const lone = new LoneDisk(1);
   const handle = lone.disk.attach();
   const heal = lone.disk.full(5);
@@ -80,7 +80,7 @@ test('a full disk writes a prefix and says ENOSPC; room that is made can be used
   expect(() => handle.append('b', Uint8Array.of(7))).toThrow(/ENOSPC/);
   await lone.drive(async () => {
     expect(await handle.read('a')).toEqual(Uint8Array.of(1, 2, 3, 4, 5));
-    expect(await handle.read('b'), 'the file is there all the same').toEqual(new Uint8Array(0));
+    expect(await handle.read('b'), 'the failed append created the file').toEqual(new Uint8Array(0));
     await handle.remove('a');
   });
   handle.append('b', Uint8Array.of(7, 8, 9, 10, 11));
@@ -89,7 +89,7 @@ test('a full disk writes a prefix and says ENOSPC; room that is made can be used
   handle.append('b', new Uint8Array(10_000));
 });
 
-test('after a failed sync the next one says that all is well, and the bytes are lost all the same (fsyncgate)', async () => {
+test('after a failed sync the next sync succeeds, but the data may still be lost (fsyncgate)', async () => {
   let lost = 0;
   for (let seed = 1; seed <= 40; seed++) {
     const lone = new LoneDisk(seed);
@@ -102,7 +102,7 @@ test('after a failed sync the next one says that all is well, and the bytes are 
       lone.disk.failNextSync();
       await expect(handle.sync('a')).rejects.toThrow(/EIO/);
       await handle.sync('a');
-      expect(await handle.read('a'), 'the cache still shows it').toEqual(written);
+      expect(await handle.read('a'), 'the page cache still has the data').toEqual(written);
     });
     lone.disk.powerFailure();
     const after = defined((await contents(lone)).get('a'), 'its name was synced');
@@ -112,7 +112,7 @@ test('after a failed sync the next one says that all is well, and the bytes are 
   expect(lost).toBeLessThan(40);
 });
 
-test('a failed sync that is taken back did not happen; a read may fail, and the next one not', async () => {
+test('a cancelled sync fault has no effect, and reads succeed again after a read fault ends', async () => {
   const lone = new LoneDisk(1);
   const handle = lone.disk.attach();
   handle.append('a', Uint8Array.of(1));
@@ -126,7 +126,7 @@ test('a failed sync that is taken back did not happen; a read may fail, and the 
   });
 });
 
-test('a slow disk takes longer, until it is healed', async () => {
+test('a slow disk adds latency until it is healed', async () => {
   const lone = new LoneDisk(1);
   const handle = lone.disk.attach();
   const time = async (): Promise<number> => {
@@ -141,7 +141,7 @@ test('a slow disk takes longer, until it is healed', async () => {
   expect(await time()).toBeLessThanOrEqual(100);
 });
 
-test('a flipped bit is what the next reader sees, after a power failure, too', async () => {
+test('a flipped bit is visible to the next reader and survives a power failure', async () => {
   const lone = new LoneDisk(1);
   const handle = lone.disk.attach();
   handle.append('a', Uint8Array.of(1, 2, 3));

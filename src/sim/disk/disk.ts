@@ -6,18 +6,18 @@ import type { DiskEvent, DiskObserver, DiskOperation, TornReport } from './event
 import { SimFile } from './file.ts';
 import type { RangeNs } from '../profile.ts';
 
-/** How long a disk takes while nothing is wrong with it. */
+/** The latencies of a healthy disk. */
 export interface DiskProfile {
-  /** For a read, a listing, and changes of names. */
+  /** The latency of reads, listings, renames and removals. */
   readonly read: RangeNs;
   readonly sync: RangeNs;
-  /** What each append adds to the next sync of its file; nothing by default. */
+  /** The latency that each append adds to the next sync of its file. Defaults to 0. */
   readonly write?: RangeNs;
 }
 
-/** What the disk needs of the simulation. */
+/** The simulation services that a disk uses. */
 export interface DiskPorts {
-  /** Simulated nanoseconds; names the streams of random numbers of a crash. */
+  /** Returns the simulated time, which also labels the PRNG stream of a crash. */
   readonly now: () => number;
   readonly after: (ns: number, run: () => void) => void;
   /** Called in an event that settles a promise. */
@@ -26,37 +26,37 @@ export interface DiskPorts {
   readonly observer?: DiskObserver;
 }
 
-/** What takes as long as a sync. */
+/** The operations that have the latency of a sync. */
 const SYNCS: readonly DiskOperation[] = ['sync', 'sync-directory', 'allocate'];
 
-/** A call that has begun. Its effect comes at its end, or not at all. */
+/** A pending disk call. It takes effect at its end or not at all. */
 interface Call {
   readonly effect: () => unknown;
 }
 
 /**
- * One node's disk over all of its lives.
+ * The simulated disk of one node, across all incarnations.
  *
- * What a process writes is in the page cache, and on the platter after a sync. Killing the process
- * keeps the cache. A power failure keeps the platter, and of what was not synced anything: of each
- * append nothing, a prefix, all, or all but some sectors; of each change of a name either; whatever was synced stays, also where it shares a sector with what was not. A sync that
- * failed does the same to what it covered, while the cache goes on to show it and the next sync
- * says that all is well, as Linux does ("fsyncgate", Rebello et al., ATC 2020).
+ * Writes go to the page cache and become durable on sync. A kill keeps the cache. A power failure
+ * keeps all synced data, even in a sector shared with unsynced data. Of each unsynced append it
+ * keeps nothing, a prefix, everything, or all but some sectors, and it keeps or undoes each
+ * unsynced directory change. A failed sync loses data in the same way, but the cache still shows
+ * the data and the next sync succeeds, as on Linux ("fsyncgate", Rebello et al., ATC 2020).
  */
 export class SimDisk {
   readonly #ports: DiskPorts;
   readonly #profile: DiskProfile;
   readonly #latency: Random;
   readonly #slowness: Random;
-  readonly #readLuck: Random;
+  readonly #readErrorRandom: Random;
   #directory = new SimDirectory();
-  /** What it holds is a copy of another node's. */
+  /** Whether the directory is currently a copy of another node's. */
   isBorrowed = false;
   readonly #calls = new Set<Call>();
-  /** What the appends since the last sync of a file add to the next one. */
+  /** The latency that unsynced appends add to the next sync, by file. */
   readonly #writeDebtNs = new Map<string, number>();
-  /** The life that is attached; handles of others do nothing. */
-  #life = 0;
+  /** The number of the attached incarnation. Older handles have no effect. */
+  #incarnation = 0;
   #isAttached = false;
   readonly #slow = new Set<{ readonly addNs: RangeNs }>();
   readonly #readErrors = new Set<{ readonly probability: number }>();
@@ -69,23 +69,23 @@ export class SimDisk {
     this.#profile = profile;
     this.#latency = ports.random.fork('latency');
     this.#slowness = ports.random.fork('slow');
-    this.#readLuck = ports.random.fork('read-errors');
+    this.#readErrorRandom = ports.random.fork('read-errors');
   }
 
   /**
-   * What a process that starts now works with. That of the last one is dead from here on: nothing
-   * settles, and every call is ignored. So it is after `detach`, `kill` and `powerFailure`.
+   * Returns the disk handle for a new process. The previous handle is dead from now on: its calls
+   * are ignored and never settle. `detach`, `kill` and `powerFailure` also invalidate the handle.
    */
   attach(): Disk & { detach(): void } {
     this.kill();
-    this.#life += 1;
+    this.#incarnation += 1;
     this.#isAttached = true;
     for (const file of this.#directory.names.values()) file.reopen();
-    const life = this.#life;
-    const isAlive = (): boolean => this.#isAttached && this.#life === life;
+    const life = this.#incarnation;
+    const isAlive = (): boolean => this.#isAttached && this.#incarnation === life;
     const isCalled = (operation: DiskOperation, name: string): boolean => {
       if (!isAlive()) return false;
-      this.#tell({ type: 'call', operation, name });
+      this.#emit({ type: 'call', operation, name });
       return isAlive();
     };
     const begin = <T>(operation: DiskOperation, name: string, effect: () => T): Promise<T> =>
@@ -120,46 +120,49 @@ export class SimDisk {
     };
   }
 
-  /** The process ended: the page cache stays; a call that was under way took effect or did not. */
+  /**
+   * Simulates a process kill. The page cache survives, and each pending call may or may not take
+   * effect.
+   */
   kill(): void {
     if (!this.#isAttached && this.#calls.size === 0) return;
     this.#isAttached = false;
-    const random = this.#randomOf('kill');
+    const random = this.#forkForEvent('kill');
     this.#finishCalls(random);
     for (const [name, file] of this.#directory.names) {
       const bytes = file.dirtyBytes;
-      if (bytes > 0) this.#tell({ type: 'cache-kept', name, bytes });
-      // What a failed sync left in the cache counts as clean: memory may be needed for other things.
+      if (bytes > 0) this.#emit({ type: 'cache-kept', name, bytes });
+      // After a failed sync the cached pages count as clean, so the kernel may evict them.
       const isEvicted = file.hasGhosts && random.integer(0, 1) === 1 && file.evict();
-      if (isEvicted) this.#tell({ type: 'evicted', name });
+      if (isEvicted) this.#emit({ type: 'evicted', name });
     }
   }
 
-  /** The machine lost its power, whether a process ran or not. */
+  /** Simulates a power failure, whether or not a process is running. */
   powerFailure(): TornReport {
     this.#isAttached = false;
-    const random = this.#randomOf('power failure');
+    const random = this.#forkForEvent('power failure');
     this.#finishCalls(random);
     const writes = [...this.#directory.files()].flatMap(([file, name]) =>
       file.powerFailure(name, random),
     );
     const names = this.#directory.powerFailure(random);
-    for (const fate of writes) this.#tell({ type: 'write-fate', fate });
-    for (const fate of names) this.#tell({ type: 'name-fate', fate });
+    for (const fate of writes) this.#emit({ type: 'write-fate', fate });
+    for (const fate of names) this.#emit({ type: 'name-fate', fate });
     return { writes, names };
   }
 
-  /** How many bytes of a file survive any crash as they were written; 0 without a durable name. */
+  /** Returns how many bytes of a file survive any crash intact, or 0 if its name is not durable. */
   syncedBytes(name: string): number {
     const file = this.#directory.durable.get(name);
     return file === undefined || file !== this.#directory.get(name) ? 0 : file.syncedBytes;
   }
 
   /**
-   * What is on the platter; copies. Undefined while names of files are changing: nobody can say
-   * then which of them will be there.
+   * Returns copies of the durable files, or undefined while unsynced directory changes make the set
+   * uncertain.
    *
-   * @param isMeant - others are left out, and their names may change
+   * @param isMeant - selects the files; the names of other files may be unsynced
    */
   settledFiles(
     isMeant: (name: string) => boolean = () => true,
@@ -173,14 +176,14 @@ export class SimDisk {
       .map(([name, file]) => ({ name, bytes: file.durable() }));
   }
 
-  /** Every call takes longer, until the answer is called. */
+  /** Adds latency to every call. Returns a function that ends the fault. */
   slow(addNs: RangeNs): () => void {
     const fault = { addNs };
     this.#slow.add(fault);
     return () => void this.#slow.delete(fault);
   }
 
-  /** So many bytes fit yet; an append that needs more writes a prefix and throws ENOSPC. */
+  /** Limits the free space. An append that does not fit writes a prefix and throws ENOSPC. */
   full(freeBytes: number): () => void {
     this.#fulls += 1;
     this.#freeBytes = Math.min(this.#freeBytes, freeBytes);
@@ -190,7 +193,7 @@ export class SimDisk {
     });
   }
 
-  /** The next sync, of a file or of the directory, rejects; the answer takes that back. */
+  /** Makes the next file or directory sync fail. Returns a function that cancels the fault. */
   failNextSync(): () => void {
     const fault = {};
     this.#failingSyncs.push(fault);
@@ -199,26 +202,27 @@ export class SimDisk {
     };
   }
 
-  /** Each read fails with this probability, until the answer is called. */
+  /** Makes each read fail with the given probability. Returns a function that ends the fault. */
   readErrors(probability: number): () => void {
     const fault = { probability };
     this.#readErrors.add(fault);
     return () => void this.#readErrors.delete(fault);
   }
 
-  /** The directory is lost, with all that was synced; whoever starts now finds an empty one. */
+  /** Replaces the directory, including all synced data, with an empty one. */
   erase(): void {
     this.kill();
     for (const { size } of this.#directory.names.values()) this.#freeBytes += size;
     this.#directory = new SimDirectory();
     this.#writeDebtNs.clear();
-    this.#tell({ type: 'erased' });
+    this.#emit({ type: 'erased' });
   }
 
   /**
-   * A copy of what is on the platter of another disk takes the place of this one's directory.
+   * Replaces the directory with a copy of another disk's durable files.
    *
-   * @returns what takes that back; undefined when there is nothing to copy, or this is a copy already
+   * @returns a function that restores the original; undefined if there is nothing to copy or the
+   *   directory is already a copy
    */
   borrow(from: SimDisk): (() => void) | undefined {
     const files = from.settledFiles() ?? [];
@@ -226,19 +230,21 @@ export class SimDisk {
     const own = this.#directory;
     this.#directory = SimDirectory.of(files);
     this.isBorrowed = true;
-    this.#tell({ type: 'borrowed' });
+    this.#emit({ type: 'borrowed' });
     return () => {
       this.kill();
       this.#directory = own;
       this.isBorrowed = false;
-      this.#tell({ type: 'given-back' });
+      this.#emit({ type: 'given-back' });
     };
   }
 
-  /** Changes the bits `mask` of one byte, in the cache and on the platter. See `flipBit`. */
+  /**
+   * Flips the bits in `mask` of one byte, both in the cache and in the durable data. See `flipBit`.
+   */
   flip(name: string, at: number, mask: number): void {
-    defined(this.#directory.durable.get(name), `there is a file ${name}`).flip(at, mask);
-    this.#tell({ type: 'flipped', name, at });
+    defined(this.#directory.durable.get(name), `file ${name} exists`).flip(at, mask);
+    this.#emit({ type: 'flipped', name, at });
   }
 
   #begin<T>(
@@ -251,17 +257,17 @@ export class SimDisk {
     const call: Call = { effect };
     this.#calls.add(call);
     this.#ports.after(this.#latencyNs(operation, name), () => {
-      // A crash has decided about it.
+      // A crash has already decided the outcome of this call.
       if (!this.#calls.delete(call)) return;
       try {
         const value = effect();
-        // The observer may have ended the process in this very moment.
+        // The observer may have killed the process during the effect.
         if (isAlive()) resolve(value);
         else return;
       } catch (error) {
         if (!(error instanceof DiskError)) throw error;
         if (error.code !== 'ENOENT') {
-          this.#tell({ type: 'failed', operation, name, code: error.code });
+          this.#emit({ type: 'failed', operation, name, code: error.code });
         }
         if (isAlive()) reject(error);
         else return;
@@ -283,8 +289,10 @@ export class SimDisk {
     return ns + debt;
   }
 
-  /** A stream for one event: with another event less, this one draws the same. */
-  #randomOf(event: string): Random {
+  /**
+   * Returns a PRNG stream for one event, so that removing other events does not change its draws.
+   */
+  #forkForEvent(event: string): Random {
     return this.#ports.random.fork(`${event} at ${this.#ports.now()}`);
   }
 
@@ -304,15 +312,15 @@ export class SimDisk {
   #read(name: string, from?: number, to?: number): Uint8Array {
     const file = this.#file('read', name);
     for (const { probability } of this.#readErrors) {
-      if (this.#readLuck.float() < probability) throw new DiskError('EIO', 'read', name);
+      if (this.#readErrorRandom.float() < probability) throw new DiskError('EIO', 'read', name);
     }
-    if (file.hasGhosts) this.#tell({ type: 'ghost-read', name });
+    if (file.hasGhosts) this.#emit({ type: 'ghost-read', name });
     return file.read(from, to);
   }
 
   #append(name: string, bytes: Uint8Array): void {
     const file = this.#open(name);
-    // What takes the place of zeros needs no room.
+    // Overwriting preallocated zeros needs no free space.
     const overwritten = file.size - file.end;
     const fits = Math.min(bytes.length, this.#freeBytes + overwritten);
     this.#freeBytes -= Math.max(0, fits - overwritten);
@@ -323,7 +331,7 @@ export class SimDisk {
       this.#writeDebtNs.set(name, (this.#writeDebtNs.get(name) ?? 0) + ns);
     }
     if (fits === bytes.length) return;
-    this.#tell({ type: 'failed', operation: 'append', name, code: 'ENOSPC' });
+    this.#emit({ type: 'failed', operation: 'append', name, code: 'ENOSPC' });
     throw new DiskError('ENOSPC', 'append', name);
   }
 
@@ -336,7 +344,7 @@ export class SimDisk {
     return file;
   }
 
-  /** A write of zeros and a sync of all that was written when it is called. */
+  /** Writes zeros, and returns the effect that syncs everything written so far. */
   #allocating(name: string, bytes: number): () => void {
     const file = this.#open(name);
     const fits = Math.min(bytes, this.#freeBytes);
@@ -349,7 +357,7 @@ export class SimDisk {
     };
   }
 
-  /** Covers what was written when it is called. */
+  /** Returns the effect of a sync, which covers only the data written before this call. */
   #syncing(name: string): () => void {
     const file = this.#directory.get(name);
     const sequence = file?.sequence ?? 0;
@@ -358,11 +366,11 @@ export class SimDisk {
       if (file === undefined) throw new DiskError('ENOENT', 'sync', name);
       if (!fails) {
         file.settle(sequence);
-        return this.#tellSynced(name);
+        return this.#emitSynced(name);
       }
-      const random = this.#randomOf('failed sync');
+      const random = this.#forkForEvent('failed sync');
       for (const fate of file.drop(sequence, name, random))
-        this.#tell({ type: 'write-fate', fate });
+        this.#emit({ type: 'write-fate', fate });
       throw new DiskError('EIO', 'sync', name);
     };
   }
@@ -372,32 +380,32 @@ export class SimDisk {
     const fails = this.#failingSyncs.shift() !== undefined;
     return () => {
       if (fails) {
-        const fates = this.#directory.drop(sequence, this.#randomOf('failed sync'));
-        for (const fate of fates) this.#tell({ type: 'name-fate', fate });
+        const fates = this.#directory.drop(sequence, this.#forkForEvent('failed sync'));
+        for (const fate of fates) this.#emit({ type: 'name-fate', fate });
         throw new DiskError('EIO', 'sync-directory', '');
       }
       const changed = this.#directory.settle(sequence);
-      this.#tell({ type: 'directory-synced' });
-      for (const name of changed) this.#tellSynced(name);
+      this.#emit({ type: 'directory-synced' });
+      for (const name of changed) this.#emitSynced(name);
     };
   }
 
-  #tellSynced(name: string): void {
-    this.#tell({ type: 'synced', name, bytes: this.syncedBytes(name) });
+  #emitSynced(name: string): void {
+    this.#emit({ type: 'synced', name, bytes: this.syncedBytes(name) });
   }
 
   #rename(from: string, to: string): void {
     this.#file('rename', from);
     this.#freeBytes += this.#directory.get(to)?.size ?? 0;
     this.#directory.rename(from, to);
-    this.#tellSynced(from);
-    this.#tellSynced(to);
+    this.#emitSynced(from);
+    this.#emitSynced(to);
   }
 
   #remove(name: string): void {
     this.#freeBytes += this.#file('remove', name).size;
     this.#directory.remove(name);
-    this.#tellSynced(name);
+    this.#emitSynced(name);
   }
 
   #file(operation: DiskOperation, name: string): SimFile {
@@ -406,12 +414,12 @@ export class SimDisk {
     return file;
   }
 
-  #tell(event: DiskEvent): void {
+  #emit(event: DiskEvent): void {
     this.#ports.observer?.(event);
   }
 }
 
-/** What the kernel says when it cannot. */
+/** A simulated I/O error. */
 export class DiskError extends Error {
   override readonly name = 'DiskError';
   readonly code: 'EIO' | 'ENOSPC' | 'ENOENT';
