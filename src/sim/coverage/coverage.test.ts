@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { TIMED_OUT } from '../../raft/driver/pending.ts';
 import { makeConfiguration } from '../../raft/core/configuration.ts';
 import { LOG_START } from '../../raft/core/log.ts';
 import {

@@ -1,45 +1,45 @@
 import { assertNever } from '../../lib/assert.ts';
 
-/** What a node can ask of its disk. */
 export type DiskOperation =
   'list' | 'read' | 'append' | 'allocate' | 'sync' | 'rename' | 'remove' | 'sync-directory';
 
 /**
- * What is left of an unsynced write: nothing, its beginning, all of it, or all but some sectors,
- * which then hold what was there before (zeros, where a file was prepared and behind its end).
+ * What survives of an unsynced write: nothing, a prefix, everything, or all but some sectors. A
+ * missing sector keeps its old content, which is zeros in preallocated space and beyond the old
+ * end.
  */
 export type TornShape = 'none' | 'prefix' | 'whole' | 'holes';
 
-/** A change of the directory that was not synced, and what a power failure made of it. */
+/** Whether an unsynced directory change survived a power failure. */
 export interface NameFate {
   readonly change: 'create' | 'rename' | 'remove';
-  /** The name that appeared or went away. */
+  /** The name that was added or removed. */
   readonly name: string;
   readonly survived: boolean;
 }
 
-/** What became of one unsynced append, or of zeros. */
+/** What survived of one unsynced append or preallocation. */
 export interface WriteFate {
   readonly name: string;
-  /** Bytes that were written. */
+  /** The size of the write. */
   readonly bytes: number;
   readonly shape: TornShape;
 }
 
-/** What a power failure did; empty lists when everything was synced. */
+/** The effect of a power failure. Both lists are empty if everything was synced. */
 export interface TornReport {
   readonly writes: readonly WriteFate[];
   readonly names: readonly NameFate[];
 }
 
 /**
- * What happens on a disk, in order. `call` comes before the call has any effect: an observer that
- * detaches the caller's handle in it has killed the process at exactly this call. `synced` comes
- * before the caller hears of it.
+ * An event of a simulated disk. `call` is emitted before the call takes effect, so an observer can
+ * kill the process at exactly that call by detaching its handle. `synced` is emitted before the
+ * sync returns.
  */
 export type DiskEvent =
   | { readonly type: 'call'; readonly operation: DiskOperation; readonly name: string }
-  /** `bytes`: how many from the beginning of the file survive any crash. */
+  /** `bytes` is the length of the file's prefix that survives any crash. */
   | { readonly type: 'synced'; readonly name: string; readonly bytes: number }
   | { readonly type: 'directory-synced' }
   | {
@@ -48,26 +48,30 @@ export type DiskEvent =
       readonly name: string;
       readonly code: 'EIO' | 'ENOSPC';
     }
-  /** After a power failure, or a sync that failed. */
+  /** Emitted after a power failure or a failed sync. */
   | { readonly type: 'write-fate'; readonly fate: WriteFate }
   | { readonly type: 'name-fate'; readonly fate: NameFate }
-  /** The process died and bytes that were never synced stay in the page cache. */
+  /** The process died, and its unsynced bytes stay in the page cache. */
   | { readonly type: 'cache-kept'; readonly name: string; readonly bytes: number }
-  /** A read was answered with bytes that a failed sync dropped: they are in the cache only. */
+  /** A read returned cached bytes that a failed sync had dropped. */
   | { readonly type: 'ghost-read'; readonly name: string }
-  /** The cache forgot bytes that a failed sync dropped: reads show the platter again. */
+  /**
+   * The cache evicted bytes that a failed sync had dropped, so reads return the durable data again.
+   */
   | { readonly type: 'evicted'; readonly name: string }
   | { readonly type: 'flipped'; readonly name: string; readonly at: number }
-  /** All files are gone. */
+  /** All files were deleted. */
   | { readonly type: 'erased' }
-  /** A copy of another node's files took their place; its own are back. */
+  /**
+   * `borrowed` replaces the files with a copy of another node's, and `given-back` restores them.
+   */
   | { readonly type: 'borrowed' }
   | { readonly type: 'given-back' };
 
-/** Sees everything; for invariants, coverage and traces. */
+/** Receives every disk event, for invariants, coverage and traces. */
 export type DiskObserver = (event: DiskEvent) => void;
 
-/** What of a disk's behaviour must have occurred somewhere in a large search. */
+/** The disk behaviours that a large search must reach at least once. */
 export const DISK_COUNTERS = [
   'torn-none',
   'torn-prefix',
@@ -91,7 +95,7 @@ export const DISK_COUNTERS = [
 
 export type DiskCounter = (typeof DISK_COUNTERS)[number];
 
-/** The counter that an event raises, if any. */
+/** Returns the coverage counter of an event, if any. */
 export function diskCounterOf(event: DiskEvent): DiskCounter | undefined {
   switch (event.type) {
     case 'write-fate':
@@ -144,7 +148,7 @@ function failureCounter(operation: DiskOperation): DiskCounter | undefined {
   }
 }
 
-/** What a trace says of an event, beside its counter's name. */
+/** Returns the trace text that follows the counter name of an event. */
 export function diskEventDetail(event: DiskEvent): string {
   switch (event.type) {
     case 'write-fate':

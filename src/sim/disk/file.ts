@@ -2,12 +2,12 @@ import type { Random } from '../../lib/prng.ts';
 import { GrowingBytes } from './bytes.ts';
 import type { TornShape, WriteFate } from './events.ts';
 
-/** What a disk writes whole or not at all. */
+/** The unit that a disk writes atomically. */
 export const SECTOR_BYTES = 512;
 
 const SHAPES: readonly TornShape[] = ['none', 'prefix', 'whole', 'holes'];
 
-/** What is in the page cache and not, or not certainly, on the platter. */
+/** A write that is in the page cache but not known to be durable. */
 interface Write {
   readonly sequence: number;
   readonly at: number;
@@ -15,22 +15,24 @@ interface Write {
 }
 
 /**
- * One file, whatever its name: what processes see (the page cache), what is on the platter, and the
- * writes between the two in their order. The cost of a call is that of the bytes it moves.
+ * A simulated file: its page cache, its durable content, and the unsynced writes in order. The cost
+ * of a call is proportional to the bytes it moves.
  */
 export class SimFile {
   readonly #cache = new GrowingBytes();
-  readonly #platter = new GrowingBytes();
+  readonly #durable = new GrowingBytes();
   #dirty: Write[] = [];
   #sequence = 0;
-  /** Where the next append goes; zeros may follow. */
+  /** The offset of the next append. Preallocated zeros may follow. */
   #end = 0;
-  /** How far the platter holds, for good, what was written: a write that was lost ends it. */
+  /**
+   * The length of the durable prefix that matches what was written. A lost write ends the prefix.
+   */
   #intact = 0;
-  /** A failed sync dropped something: the cache shows it, and nothing is left to be synced. */
-  #hasGhosts = false;
+  /** Whether the cache holds data that a failed sync dropped and that no later sync will write. */
+  #hasDroppedData = false;
 
-  /** Bytes from the beginning that survive any crash as they were written; zeros at the end aside. */
+  /** The length of the prefix that survives any crash intact, excluding preallocated zeros. */
   get syncedBytes(): number {
     return Math.min(this.#intact, this.#end);
   }
@@ -42,24 +44,24 @@ export class SimFile {
   }
 
   get hasGhosts(): boolean {
-    return this.#hasGhosts;
+    return this.#hasDroppedData;
   }
 
   get size(): number {
     return this.#cache.size;
   }
 
-  /** Where the next append goes; only zeros follow. */
+  /** The offset of the next append. Only zeros follow it. */
   get end(): number {
     return this.#end;
   }
 
-  /** Writes up to this one are what a sync that begins now covers. */
+  /** The sequence number of the last write, which a sync that starts now would cover. */
   get sequence(): number {
     return this.#sequence;
   }
 
-  /** Behind what was appended so far, and over the zeros there. */
+  /** Appends after the previous append, overwriting preallocated zeros. */
   append(bytes: Uint8Array): void {
     const at = this.#end;
     this.#end += bytes.length;
@@ -67,12 +69,12 @@ export class SimFile {
     this.#write(at, bytes);
   }
 
-  /** Longer by so many zeros. */
+  /** Extends the file with zeros. */
   allocate(bytes: number): void {
     this.#write(this.#cache.size, new Uint8Array(bytes));
   }
 
-  /** A process opens it: what it appends goes behind everything that is there. */
+  /** Moves the append offset to the end of the file, as when a new process opens it. */
   reopen(): void {
     this.#end = this.#cache.size;
   }
@@ -81,58 +83,59 @@ export class SimFile {
     if (bytes.length === 0) return;
     this.#cache.writeAt(at, bytes);
     this.#sequence += 1;
-    // The caller's own, which never change: those of the cache would, where an append comes over zeros.
+    // Keep the caller's immutable bytes. A view of the cache would change when an append overwrites
+    // zeros.
     this.#dirty.push({ sequence: this.#sequence, at, bytes });
   }
 
-  /** What a process sees; fewer bytes where the file ends. */
+  /** Reads from the page cache. The result is shorter if the file ends before `to`. */
   read(from?: number, to?: number): Uint8Array {
     return this.#cache.view(from, to).slice();
   }
 
-  /** What is on the platter. */
+  /** Returns a copy of the durable content. */
   durable(): Uint8Array {
-    return this.#platter.copy();
+    return this.#durable.copy();
   }
 
-  /** The sync that covered all up to `sequence` is done. */
+  /** Completes a sync of all writes up to `sequence`. */
   settle(sequence: number): void {
     for (const { at, bytes } of this.#take(sequence)) this.#writeAt(at, bytes);
   }
 
   /**
-   * The sync that covered all up to `sequence` failed: the kernel marks the pages clean and keeps
-   * them, whatever of them reached the platter. No sync writes them again.
+   * Fails a sync of all writes up to `sequence`. The kernel marks the pages clean whether or not
+   * they were written, so no later sync writes them.
    */
   drop(sequence: number, name: string, random: Random): WriteFate[] {
     const fates = this.#take(sequence).map((append) => this.#tear(append, name, random));
-    this.#hasGhosts ||= fates.some(({ shape }) => shape !== 'whole');
+    this.#hasDroppedData ||= fates.some(({ shape }) => shape !== 'whole');
     return fates;
   }
 
-  /** Power failure: the cache is gone, and of what was not synced anything may be there. */
+  /** Discards the cache and tears each unsynced write at random. */
   powerFailure(name: string, random: Random): WriteFate[] {
     const fates = this.#take(Infinity).map((append) => this.#tear(append, name, random));
-    this.#forget();
+    this.#dropCache();
     return fates;
   }
 
-  /** The cache gives pages back that it takes for clean; false when it holds dirty ones. */
+  /** Drops the cached pages. Returns false if some are dirty. */
   evict(): boolean {
     if (this.#dirty.length > 0) return false;
-    this.#forget();
+    this.#dropCache();
     return true;
   }
 
   flip(at: number, mask: number): void {
     this.#cache.flip(at, mask);
-    this.#platter.flip(at, mask);
+    this.#durable.flip(at, mask);
   }
 
-  #forget(): void {
+  #dropCache(): void {
     this.#cache.truncate(0);
-    this.#cache.writeAt(0, this.#platter.view());
-    this.#hasGhosts = false;
+    this.#cache.writeAt(0, this.#durable.view());
+    this.#hasDroppedData = false;
   }
 
   #take(sequence: number): Write[] {
@@ -143,7 +146,7 @@ export class SimFile {
   }
 
   #writeAt(at: number, bytes: Uint8Array): void {
-    this.#platter.writeAt(at, bytes);
+    this.#durable.writeAt(at, bytes);
     if (this.#intact === at) this.#intact += bytes.length;
   }
 
@@ -153,7 +156,7 @@ export class SimFile {
     return { name, bytes: bytes.length, shape };
   }
 
-  /** Writes what survives of it, all but `whole`. */
+  /** Picks how a write tears and stores the surviving part, unless the whole write survives. */
   #tearAppend(at: number, bytes: Uint8Array, random: Random): TornShape {
     const shape = random.pick(SHAPES);
     if (shape === 'prefix') {
@@ -165,17 +168,20 @@ export class SimFile {
     return shape;
   }
 
-  /** Sectors reach the platter in any order; at least one did not, the size did. */
+  /**
+   * Stores a write with holes. Sectors are written in any order: at least one is missing, but the
+   * size is updated.
+   */
   #writeSectors(at: number, bytes: Uint8Array, random: Random): void {
     const first = Math.floor(at / SECTOR_BYTES);
     const last = Math.floor((at + bytes.length - 1) / SECTOR_BYTES);
     const missing = random.integer(first, last);
-    this.#platter.extend(at + bytes.length);
+    this.#durable.extend(at + bytes.length);
     for (let sector = first; sector <= last; sector++) {
       if (sector === missing || random.integer(0, 3) === 0) continue;
       const from = Math.max(at, sector * SECTOR_BYTES);
       const to = Math.min(at + bytes.length, (sector + 1) * SECTOR_BYTES);
-      this.#platter.writeAt(from, bytes.subarray(from - at, to - at));
+      this.#durable.writeAt(from, bytes.subarray(from - at, to - at));
     }
   }
 }

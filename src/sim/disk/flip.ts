@@ -9,18 +9,18 @@ import {
 import { positionOf } from '../../raft/driver/snapshot-format.ts';
 import type { SimDisk } from './disk.ts';
 
-/** Where a bit changed. */
+/** The location of a flipped bit. */
 export interface FlippedBit {
   readonly file: string;
   readonly offset: number;
 }
 
 /**
- * Flips one bit in each of so many batches of the write-ahead log that are synced and have a synced
- * batch behind them: a flip in the last one cannot be told from a torn tail, and one in a batch of
- * which there is another copy does no harm.
+ * Flips one bit in each of `count` synced WAL batches. It skips the last batch, where a flip is
+ * indistinguishable from a torn tail, and batches that have a second copy, where a flip is
+ * harmless.
  *
- * @returns fewer, or none, when there are not so many such batches, or the log is damaged already
+ * @returns fewer than `count` flips if too few batches qualify or the log is already damaged
  */
 export function flipBits(disk: SimDisk, random: Random, count: number): readonly FlippedBit[] {
   const batches = random.shuffle(damageable(disk.settledFiles(isSegment) ?? [])).slice(0, count);
@@ -36,10 +36,10 @@ export function isSegment(name: string): boolean {
 }
 
 /**
- * Flips one bit of a snapshot that is on the platter.
+ * Flips one bit of a durable snapshot.
  *
- * @param which - of this one, by default of any
- * @returns false when there is none
+ * @param which - the snapshot file; by default a random one
+ * @returns false if there is no snapshot
  */
 export function flipSnapshotBit(disk: SimDisk, random: Random, which?: string): boolean {
   const isMeant = (name: string): boolean => positionOf(name) !== undefined;
@@ -60,7 +60,7 @@ function damageable(
     return batches.slice(0, -1).filter(({ number, at }, i) => {
       const before = batches[i - 1];
       if (at > 0 || before === undefined) return true;
-      // A segment that a recovery began: the one before it may hold the same batch.
+      // If recovery started this segment, the previous segment may hold a copy of the batch.
       return batchAt(before.file.bytes, before.end)?.number !== number;
     });
   } catch (error) {

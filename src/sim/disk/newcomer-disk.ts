@@ -4,8 +4,8 @@ import type { SimDisk } from './disk.ts';
 import { isSegment } from './flip.ts';
 
 /**
- * Whether a node that starts on what is on the platter votes like all others: a leader has brought it up
- * to date, and it has something. False also where nobody can say, since files are changing.
+ * Returns whether a node that starts from this disk may vote: its log is not empty and a leader has
+ * brought it up to date. Returns false while unsynced directory changes make this uncertain.
  */
 export function isUpToDate(disk: SimDisk): boolean {
   if (disk.isBorrowed) return false;

@@ -9,8 +9,8 @@ import { smallCluster } from '../testing/small-cluster.ts';
 const fault = { type: 'absurd-term', victims: 'leader' } as const;
 
 test.each([
-  ['a cluster elects leaders after messages with absurd terms (§5.1)', {}, true],
-  ['it does not where nodes take them over', { furthestTerm: () => Infinity }, false],
+  ['a cluster still elects a leader after messages with absurdly high terms (§5.1)', {}, true],
+  ['a cluster whose nodes adopt absurdly high terms can no longer elect a leader', { furthestTerm: () => Infinity }, false],
 ])('%s', async (_, rules, isElected) => {
   const { cluster, play, pass, count } = smallCluster({ rules });
   for (let seed = 0; seed < 10; seed++) {
@@ -18,13 +18,13 @@ test.each([
     await play(() => injectFault(cluster, fault, makeRandom(seed)));
   }
   await pass(2 * SECOND);
-  expect(count('message-refused'), 'no node ends by what cannot be').toBeGreaterThan(0);
-  cluster.node(defined(cluster.leader, 'somebody leads')).stop({ type: 'killed' });
+  expect(count('message-refused'), 'invalid messages are rejected without stopping a node').toBeGreaterThan(0);
+  cluster.node(defined(cluster.leader, 'there is a leader')).stop({ type: 'killed' });
   await pass(10 * SECOND);
   expect(cluster.leader !== undefined).toBe(isElected);
 });
 
-test('a message that cannot be read ends a node where nobody has sent an absurd one: it is a bug', async () => {
+test('an undecodable message stops a node as a bug unless a fault has injected invalid messages', async () => {
   const { cluster, pass } = smallCluster();
   await pass(2 * SECOND);
   const [first, second] = [nodeId('n1'), nodeId('n2')];

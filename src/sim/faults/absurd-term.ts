@@ -7,16 +7,16 @@ import type { SimCluster } from '../cluster.ts';
 import { type Victims, victimsOf } from './victims.ts';
 
 /**
- * One message arrives with a term that no cluster ever gets to: a bit of it has changed, or whoever sent it is
- * broken. It says nothing else, since Raft believes what peers say.
+ * Delivers one message with an impossibly high term, as from a bit flip or a broken peer. The
+ * message is a plain rejection, because Raft trusts all other content.
  */
 export interface AbsurdTermFault {
   readonly type: 'absurd-term';
-  /** The first of them hears it, from another node. */
+  /** The first victim receives the message from a random other node. */
   readonly victims: Victims;
 }
 
-/** The greatest that a node believes, one more, and what no number can count on from. */
+/** Terms around the largest one that a node accepts, and up to the largest safe integer. */
 const TERMS = [2 ** 40, NUMBER_MAX - 1, NUMBER_MAX, NUMBER_MAX + 1, Number.MAX_SAFE_INTEGER];
 
 export function injectAbsurdTermFault(

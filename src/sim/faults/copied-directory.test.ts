@@ -6,7 +6,7 @@ import { smallCluster } from '../testing/small-cluster.ts';
 
 const fault = { type: 'copied-directory', victims: ['n2'] } as const;
 
-test("a node refuses a copy of another one's directory, and starts on its own again", async () => {
+test("a node rejects a copy of another node's directory and starts again on its own directory", async () => {
   const told: string[] = [];
   const { cluster, play, pass } = smallCluster({
     observers: [
@@ -26,7 +26,7 @@ test("a node refuses a copy of another one's directory, and starts on its own ag
   expect(told.slice(2)).toEqual(['n2 started on 1']);
 });
 
-test('one that starts on it all the same has the log of another node', async () => {
+test("a node that skips the ownership check starts with the other node's log", async () => {
   const logs: number[] = [];
   const { cluster, play, pass } = smallCluster({
     rules: { isOwnDirectory: () => true },

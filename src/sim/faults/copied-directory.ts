@@ -3,12 +3,13 @@ import type { SimCluster } from '../cluster.ts';
 import { type Victims, victimsOf } from './victims.ts';
 
 /**
- * A machine goes down, and its node is started on a copy of another one's directory: somebody mounted the
- * wrong disk, or restored the wrong backup. At the end it is started on its own again.
+ * Powers a node off and starts it on a copy of another node's directory, as after mounting the
+ * wrong disk or restoring the wrong backup. When the fault ends, the node restarts on its own
+ * directory.
  */
 export interface CopiedDirectoryFault {
   readonly type: 'copied-directory';
-  /** The first of them gets the copy. */
+  /** The first victim gets the copy. */
   readonly victims: Victims;
 }
 

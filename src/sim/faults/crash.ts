@@ -5,23 +5,26 @@ import type { SimNode } from '../node.ts';
 import { type Victims, victimsOf } from './victims.ts';
 
 /**
- * Processes die at a call of a port, and start again after the profile's `restartNs`: not somewhere
- * between two events, but in the middle of what a node does. Where only a recovery makes that call,
- * the victims end in the same way at the beginning, and start at once: there is one to die in.
+ * Crashes processes inside a port call, rather than between two events, and restarts them after the
+ * profile's `restartNs`. If only recovery makes that call, the victims are first crashed and
+ * restarted so that a recovery takes place.
  */
 export interface CrashFault {
   readonly type: 'crash';
   readonly victims: Victims;
   readonly how: 'kill' | 'power-failure';
   readonly call: PortCall | 'any';
-  /** At which of these calls, from 1, counted from the beginning of the fault. */
+  /** The number of the matching call that crashes, counted from 1 at the start of the fault. */
   readonly nth: number;
   readonly moment: CrashMoment;
-  /** So many of the following lives die, too, each at one of its first `nth` calls: in recovery, often. */
+  /**
+   * How many further incarnations also crash, each within its first `nth` calls and so often during
+   * recovery.
+   */
   readonly again: number;
 }
 
-/** The end takes back deaths that have not come, and starts who is down because of this fault. */
+/** Disposal disarms the pending crashes and restarts the nodes that this fault stopped. */
 export async function injectCrashFault(
   cluster: SimCluster,
   fault: CrashFault,
@@ -37,7 +40,7 @@ export async function injectCrashFault(
   };
 }
 
-/** @returns what ends it */
+/** Arms the crashes of one node and returns a function that ends the fault. */
 function crash(
   cluster: SimCluster,
   node: SimNode,

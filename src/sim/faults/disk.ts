@@ -6,7 +6,7 @@ import type { SimNode } from '../node.ts';
 import type { RangeNs } from '../profile.ts';
 import { type Victims, victimsOf } from './victims.ts';
 
-/** Disks go wrong, until the fault ends. */
+/** Makes disks misbehave until the fault ends. */
 export interface DiskFault {
   readonly type: 'disk';
   readonly victims: Victims;
@@ -14,29 +14,29 @@ export interface DiskFault {
 }
 
 /**
- * `restart`: the process ends at once, and starts again, before another snapshot takes the place of the
- * damaged one. `read`: when a victim reads one, as it does to send it, in that one.
+ * When a snapshot is corrupted. `restart` also restarts the node immediately, before a newer
+ * snapshot replaces the damaged one. `read` corrupts the snapshot that a victim is about to read
+ * for sending.
  */
 export type FlipTime = 'now' | 'restart' | 'read';
 
 export type DiskTrouble =
-  /** Every call takes so much longer. */
+  /** Every call takes `addNs` longer. */
   | { readonly type: 'slow'; readonly addNs: RangeNs }
-  /** So many bytes fit yet. */
+  /** Only `freeBytes` more bytes fit on the disk. */
   | { readonly type: 'full'; readonly freeBytes: number }
-  /** The next sync fails, and drops what it covered. */
+  /** The next sync fails and drops the data that it covered. */
   | { readonly type: 'failed-sync' }
   /** Each read fails with this probability. */
   | { readonly type: 'read-errors'; readonly probability: number }
   /**
-   * A bit changes, for good, in each of so many batches in front of the last synced one: what the node
-   * finds at its next start, and refuses. No more disks than a minority of the cluster are ever
-   * damaged; where that is reached, nothing happens.
+   * Permanently flips a bit in each of `count` WAL batches before the last synced one, so that the
+   * node refuses its next start. Has no effect if more than a minority of disks would be damaged.
    */
   | { readonly type: 'bit-flips'; readonly count: number }
   /**
-   * A bit changes, for good, in a snapshot: what the node finds at its next start, or whoever is sent it.
-   * No more disks than a minority, as above.
+   * Permanently flips a bit in a snapshot, which the next start or a receiving follower must
+   * detect. The same minority limit applies.
    */
   | {
       readonly type: 'snapshot-flip';
@@ -58,7 +58,7 @@ export async function injectDiskFault(
   };
 }
 
-/** @returns what ends it */
+/** Starts the fault on one node and returns a function that ends it. */
 function begin(
   cluster: SimCluster,
   node: SimNode,
@@ -94,7 +94,7 @@ function flip(cluster: SimCluster, { node, disk }: SimNode, count: number, rando
   if (flipBits(disk, random, count).length > 0) cluster.damaged.add(node);
 }
 
-/** Once. */
+/** Corrupts the next snapshot that the node reads. */
 function flipWhenRead(cluster: SimCluster, node: SimNode, random: Random): () => void {
   const stop = cluster.onSnapshotRead((reader, file) => {
     if (reader !== node.node) return;
@@ -103,7 +103,7 @@ function flipWhenRead(cluster: SimCluster, node: SimNode, random: Random): () =>
   return stop;
 }
 
-/** @returns false when nothing was flipped: the cluster must not bear more, or there is nothing to flip */
+/** Returns false if there is no snapshot or the cluster cannot tolerate more damage. */
 function flipSnapshot(
   cluster: SimCluster,
   node: SimNode,

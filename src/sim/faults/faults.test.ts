@@ -15,7 +15,7 @@ import { smallCluster, type SmallCluster } from '../testing/small-cluster.ts';
 
 const random = makeRandom('faults');
 
-/** Injects it, lets time pass, and ends it. */
+/** Keeps a fault active for `ns` of simulated time. */
 async function during(small: SmallCluster, fault: SimFault, ns: number): Promise<void> {
   const { cluster, play, pass } = small;
   const inForce = await play(() => injectFault(cluster, fault, random));
@@ -28,7 +28,7 @@ async function put({ cluster, play }: SmallCluster, node: string, value: number)
   return play(() => client.invoke({ f: 'write', key: 'k', value }, SECOND));
 }
 
-/** Whether the nodes that a fault names are there. */
+/** Returns a filter for the faults whose named victims exist in a cluster of this size. */
 const fits =
   (size: number) =>
   (fault: SimFault): boolean =>
@@ -37,7 +37,7 @@ const fits =
 const votersOf = ({ nodes, configuration }: SmallCluster['cluster']): readonly Name[] =>
   nodes.filter((node) => configuration.voters.some((id) => String(id) === String(node)));
 
-/** Every voter follows the same leader, who can do something. */
+/** Asserts that all voters follow one leader and accept writes. */
 async function isWell(small: SmallCluster): Promise<void> {
   const { cluster } = small;
   await small.pass(3 * SECOND);
@@ -47,14 +47,14 @@ async function isWell(small: SmallCluster): Promise<void> {
   for (const node of voters) expect(await put(small, node, 1)).toMatchObject({ type: 'ok' });
 }
 
-describe('every nemesis does in a simulation what it does to processes', () => {
+describe('each nemesis shape has the same effect in the simulator as on real processes', () => {
   const { cluster: simulated } = smallCluster({ seed: 'capabilities', size: 5 });
   const capable: Cluster = simulated;
   const all = [...nemeses.values()]
     .filter(({ requires }) => isCapableOf(capable, requires))
     .flatMap((nemesis) => nemesis.shapes.map((shape) => ({ nemesis, shape })));
 
-  /** Of one fault, as a run would look for it. */
+  /** The context for checking the evidence of one fault. */
   interface Seen {
     readonly small: SmallCluster;
     readonly links: readonly Link[];
@@ -71,15 +71,15 @@ describe('every nemesis does in a simulation what it does to processes', () => {
     return Promise.all(links.map((link) => cluster.links.traffic(link)));
   }
 
-  /** Scripts are not run in a simulation, and its machines fail in ways of their own. */
+  /** The check for evidence of faults that the simulator does not support. */
   async function notSimulated(): Promise<void> {
-    throw new Error('no nemesis of a simulation asks for it');
+    throw new Error('no simulated nemesis requires this evidence');
   }
 
-  /** Just before the heal. */
+  /** The check for each kind of evidence, run just before the heal. */
   const shows: Readonly<Record<string, (seen: Seen) => Promise<void>>> = {
     async election({ small, victims, termBefore }) {
-      const leader = defined(small.cluster.leader, 'somebody leads');
+      const leader = defined(small.cluster.leader, 'there is a leader');
       expect(victims).not.toContain(leader);
       expect(small.cluster.node(leader).status()?.term).toBeGreaterThan(termBefore);
     },
@@ -145,7 +145,7 @@ describe('every nemesis does in a simulation what it does to processes', () => {
     const { cluster } = small;
     const leader = defined(
       cluster.nodes.find((node) => String(node) === cluster.leader),
-      'somebody leads',
+      'there is a leader',
     );
     const resolved = defined(
       shape.resolve({ nodes: cluster.nodes, voters: votersOf(cluster), leader }, random),
@@ -160,7 +160,7 @@ describe('every nemesis does in a simulation what it does to processes', () => {
     const seen: Seen = { small, links, ...resolved, trafficBefore, termBefore };
     await small.pass(2 * SECOND);
     for (const { name: owed } of shape.evidence) {
-      await defined(shows[owed], () => `${owed} is looked for here`)(seen);
+      await defined(shows[owed], () => `${owed} has a check in this test`)(seen);
     }
     await small.play(async () => inForce[Symbol.asyncDispose]());
     await small.pass(2 * SECOND);
@@ -176,7 +176,7 @@ describe('every nemesis does in a simulation what it does to processes', () => {
     await isWell(small);
   }
 
-  test.for(all)('$nemesis.kind:$shape.shape', async ({ nemesis, shape }) => {
+  test.for(all)('$nemesis.kind:$shape.shape produces its evidence and heals', async ({ nemesis, shape }) => {
     const spares = nemesis.requires === 'membership' ? 2 : 0;
     const small = smallCluster({ seed: `${nemesis.kind}:${shape.shape}`, size: 5, spares });
     await small.pass(SECOND);
@@ -228,9 +228,9 @@ const FAULTS: readonly SimFault[] = [
 ];
 
 test.for(FAULTS.map((fault) => ({ fault, text: JSON.stringify(fault) })))(
-  'after $text all is well again',
+  'the cluster recovers after the fault $text',
   async ({ fault, text }) => {
-    expect(JSON.parse(text), 'it is plain JSON').toEqual(fault);
+    expect(JSON.parse(text), 'the fault is plain JSON').toEqual(fault);
     const small = smallCluster({ seed: 'well', size: 5 });
     await small.pass(SECOND);
     const inForce = await small.play(() => injectFault(small.cluster, fault, random));
@@ -242,7 +242,7 @@ test.for(FAULTS.map((fault) => ({ fault, text: JSON.stringify(fault) })))(
   },
 );
 
-test('the same seed gives the same run, event by event, under every fault at once', async () => {
+test('the same seed produces the same events with all faults active at once', async () => {
   const run = async (seed: string): Promise<readonly string[]> => {
     const told: string[] = [];
     const tell =
@@ -282,7 +282,7 @@ test('the same seed gives the same run, event by event, under every fault at onc
   expect(await run('other')).not.toEqual(first);
 });
 
-test('nothing of a dead life ever happens, and nobody stops for a bug, under any mix of faults', async () => {
+test('under random fault mixes, dead incarnations emit no events and no node fails an assertion', async () => {
   let deaths = 0;
   for (let seed = 1; seed <= 15; seed++) {
     const mourning = mourner();
@@ -316,13 +316,13 @@ test('nothing of a dead life ever happens, and nobody stops for a bug, under any
   expect(deaths).toBeGreaterThan(50);
 });
 
-test('victims are chosen when the fault comes: the leader is who leads then', async () => {
+test('a fault that targets the leader hits the node that leads at injection time', async () => {
   const small = smallCluster({ seed: 'victims', size: 5 });
   await small.pass(SECOND);
-  const first = defined(small.cluster.leader, 'somebody leads');
+  const first = defined(small.cluster.leader, 'there is a leader');
   small.cluster.node(first).stop({ type: 'killed' });
   await small.pass(2 * SECOND);
-  const second = defined(small.cluster.leader, 'somebody leads');
+  const second = defined(small.cluster.leader, 'there is a leader');
   expect(second).not.toBe(first);
   await small.play(() =>
     injectFault(small.cluster, { type: 'power-failure', victims: 'leader' }, random),
@@ -332,12 +332,12 @@ test('victims are chosen when the fault comes: the leader is who leads then', as
   ]);
 });
 
-test('a jump of the clock makes timers due: a follower whose clock jumps asks for an election', async () => {
+test("a forward clock jump fires a follower's election timer", async () => {
   const small = smallCluster({ seed: 'jump' });
   await small.pass(SECOND);
   const follower = defined(
     small.cluster.nodes.find((node) => String(node) !== small.cluster.leader),
-    'there are others',
+    'there is a follower',
   );
   const roles: (string | undefined)[] = [];
   const jump: SimFault = {
@@ -353,7 +353,7 @@ test('a jump of the clock makes timers due: a follower whose clock jumps asks fo
   expect(new Set(roles)).not.toEqual(new Set(['follower']));
 });
 
-test('a drift ends with its fault, and the clock keeps what it gained', async () => {
+test('a clock stops drifting when the fault ends but keeps its offset', async () => {
   const small = smallCluster({ seed: 'drift', size: 1 });
   const { clock } = small.cluster.node('n1');
   const fault: SimFault = {
@@ -368,7 +368,7 @@ test('a drift ends with its fault, and the clock keeps what it gained', async ()
   expect(clock.now() - small.sim.now()).toBe(startNs + SECOND);
 });
 
-test('clocks of a profile with a drift run apart, each by no more than it', async () => {
+test("node clocks drift apart within the profile's driftPpmMax", async () => {
   const small = smallCluster({ seed: 'apart', size: 5, profile: { driftPpmMax: 500 } });
   const before = small.cluster.nodes.map((node) => small.cluster.node(node).clock.now());
   await small.pass(10 * SECOND);
@@ -379,7 +379,7 @@ test('clocks of a profile with a drift run apart, each by no more than it', asyn
   for (const ns of gained) expect(Math.abs(ns)).toBeLessThanOrEqual(5 * MILLISECOND);
 });
 
-test('a crash fault kills as many lives as it says, and the next one stays', async () => {
+test('a crash fault kills the specified number of incarnations, and the next one survives', async () => {
   const lives: number[] = [];
   const small = smallCluster({
     seed: 'lives',
@@ -402,7 +402,7 @@ test('a crash fault kills as many lives as it says, and the next one stays', asy
 });
 
 test.for([{ call: 'Disk.list' }, { call: 'Disk.read' }, { call: 'Disk.rename' }] as const)(
-  'a crash in $call, which only a recovery makes, comes in one: the fault sees to it',
+  'a crash fault at the recovery-only call $call restarts the node to reach that call',
   async ({ call }) => {
     const lives: number[] = [];
     const small = smallCluster({
@@ -420,13 +420,13 @@ test.for([{ call: 'Disk.list' }, { call: 'Disk.read' }, { call: 'Disk.rename' }]
       again: 1,
     };
     await during(small, crash, 5 * SECOND);
-    expect(lives, 'killed, and twice in recovery').toEqual([1, 2, 3]);
+    expect(lives, 'one kill and two crashes during recovery').toEqual([1, 2, 3]);
     expect(small.count('crashed-at-port')).toBe(2);
     expect(small.cluster.node('n2')).toMatchObject({ pid: 4, isServing: true });
   },
 );
 
-test('the end of a crash fault takes back a death that has not come', async () => {
+test('ending a crash fault disarms a crash that has not happened yet', async () => {
   const deathsBy = async (endsAfterNs: number): Promise<number> => {
     const small = smallCluster({ seed: 'spared' });
     await small.pass(SECOND);
@@ -447,7 +447,7 @@ test('the end of a crash fault takes back a death that has not come', async () =
   expect(await deathsBy(20 * SECOND)).toBe(1);
 });
 
-test('bits flip in a minority of disks only, and in front of the last synced batch: the node refuses', async () => {
+test('bit flips damage only a minority of disks, and the damaged nodes refuse to start', async () => {
   const stops: string[] = [];
   const small = smallCluster({
     seed: 'flips',
@@ -475,11 +475,11 @@ test('bits flip in a minority of disks only, and in front of the last synced bat
       damaged.some((one) => String(one) === String(node)) ? 'down' : 'up',
     );
   }
-  const well = defined(small.cluster.leader, 'a majority is well');
+  const well = defined(small.cluster.leader, 'the undamaged majority has a leader');
   expect(await put(small, well, 99)).toMatchObject({ type: 'ok' });
 });
 
-test('no flip is ever taken for a torn tail, wherever it lands and whatever tears', async () => {
+test('recovery never mistakes an injected bit flip for a torn tail', async () => {
   for (let seed = 1; seed <= 40; seed++) {
     const small = smallCluster({ seed: `flip ${seed}`, size: 3 });
     const own = makeRandom(`flip ${seed}`);
@@ -495,7 +495,7 @@ test('no flip is ever taken for a torn tail, wherever it lands and whatever tear
     const written = writing.invoke({ f: 'write', key: 'k', value: 99 }, SECOND);
     await small.pass(own.integer(1, 20) * MILLISECOND);
     const [damaged] = small.cluster.damaged;
-    const node = small.cluster.node(defined(damaged, `seed ${seed}: one was damaged`));
+    const node = small.cluster.node(defined(damaged, `seed ${seed}: a node was damaged`));
     node.stop({ type: 'power-failure' });
     node.start();
     await small.pass(SECOND);

@@ -35,8 +35,8 @@ export type { Victims } from './victims.ts';
 export type { SnapshotSenderFault, YoungLeaderFault, YoungVoterFault } from './young-leader.ts';
 
 /**
- * What only a simulation can do to a cluster, beside the faults of `nemesis/`. Plain JSON; times are
- * nanoseconds of the simulation. What it does not say is drawn when it comes.
+ * A fault that only the simulator can inject, in addition to those of `nemesis/`. It is plain JSON
+ * with times in simulated nanoseconds. Unspecified details are drawn at injection.
  */
 export type SimFault =
   | NetworkFault
@@ -55,28 +55,31 @@ export type SimFault =
   | TransferFault
   | MembershipFault;
 
-/** Clocks of nodes go wrong. They are monotonic: none ever goes back. */
+/** Makes node clocks drift or jump. The clocks stay monotonic. */
 export interface ClockFault {
   readonly type: 'clock';
   readonly victims: Victims;
   readonly change:
-    /** Faster than the simulation by so many parts per million, until the end; drifts add up. */
+    /** The clock runs fast by `partsPerMillion` until the fault ends. Drifts add up. */
     | { readonly type: 'drift'; readonly partsPerMillion: number }
-    /** Once, and for good. */
+    /** The clock jumps ahead once, permanently. */
     | { readonly type: 'jump'; readonly aheadNs: number };
 }
 
-/** Machines lose their power, all at the same instant, and what they did not sync; they start again at the end. */
+/**
+ * Cuts the power of all victims at the same time, discarding unsynced data. They restart when the
+ * fault ends.
+ */
 export interface PowerFault {
   readonly type: 'power-failure';
   readonly victims: Victims;
 }
 
 /**
- * Does it.
+ * Injects a simulator fault.
  *
- * @param random - draws whatever the fault leaves open, victims first
- * @returns what ends it; what happened at one instant stays as it is
+ * @param random - draws the unspecified details, starting with the victims
+ * @returns a handle whose disposal ends the fault; one-time effects are not undone
  */
 export async function injectFault(
   cluster: SimCluster,

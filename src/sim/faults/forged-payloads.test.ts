@@ -6,20 +6,20 @@ import { injectFault } from './faults.ts';
 import { Forger } from './forged-payloads.ts';
 import { smallCluster } from '../testing/small-cluster.ts';
 
-/** Salts of the whole batches that stand in a value as it is stored. */
+/** Returns the salts of the valid WAL batches embedded in an encoded value. */
 function saltsIn(value: string): readonly number[] {
   const bytes = new TextEncoder().encode(value);
   return Array.from(bytes.keys()).flatMap((at) => batchAt(bytes, at)?.salt ?? []);
 }
 
-test('an adversary writes whole batches of a log, without a salt and with one that is easily guessed', () => {
+test('forged values contain valid WAL batches, both unsalted and with a guessable salt', () => {
   const forger = new Forger();
   const salts = Array.from({ length: 20 }, (_, i) => saltsIn(forger.value(makeRandom(i))));
   expect(salts.every((found) => found.length > 0)).toBe(true);
   expect(new Set(salts.flat())).toEqual(new Set([0, 1]));
 });
 
-test('forged values are written as long as the fault lasts', async () => {
+test('the forged-values fault writes forged values until it ends', async () => {
   const written: string[] = [];
   const { cluster, play, pass } = smallCluster({
     observers: [

@@ -1,12 +1,12 @@
 import type { Random } from '../../lib/prng.ts';
 import { encodeBatch, type Seal } from '../../raft/driver/wal-segments.ts';
 
-/** A salt that anybody would try first. */
+/** The salt that an attacker would guess first. */
 const GUESSED_SALT = 1;
 
 /**
- * Values that an adversary writes: texts that hold whole batches of a node's log, with numbers far ahead. Where
- * a write of one is torn, a start must not take what is left of it for the log's own.
+ * Generates adversarial values that contain valid WAL batches with high batch numbers. If the write
+ * of such a value is torn, recovery must not mistake the remains for real batches.
  */
 export class Forger {
   readonly #batches: readonly string[] = [
@@ -14,7 +14,10 @@ export class Forger {
     forgedBatch((number) => ({ salt: GUESSED_SALT, synced: number })),
   ];
 
-  /** Some sectors of a disk long, so that a part of it may be missing, with a batch in each. */
+  /**
+   * Returns a value of several sectors with a batch in each, so that a torn write leaves some
+   * intact.
+   */
   value(random: Random, bytesMin: number = 0): string {
     const batch = random.pick(this.#batches);
     const filler = 'x'.repeat(random.integer(0, 400));
@@ -24,7 +27,10 @@ export class Forger {
   }
 }
 
-/** Text is kept as UTF-8: a batch stands in it as it is where all bytes are ASCII, as in one of some hundreds. */
+/**
+ * Searches for a batch whose bytes are all ASCII and so survive UTF-8 encoding. About one in
+ * several hundred qualifies.
+ */
 function forgedBatch(sealOf: (number: number) => Seal | undefined): string {
   for (let low = 1; ; low++) {
     const ascii = (low & 0x7f) + ((low >> 7) & 0x7f) * 2 ** 8 + (low >> 14) * 2 ** 16;

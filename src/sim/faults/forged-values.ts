@@ -2,12 +2,12 @@ import type { Random } from '../../lib/prng.ts';
 import type { SimCluster } from '../cluster.ts';
 import { Forger } from './forged-payloads.ts';
 
-/** Somebody writes what an adversary would: values that look like parts of a node's log. */
+/** Writes adversarial values that look like batches of a node's WAL. */
 export interface ForgedValuesFault {
   readonly type: 'forged-values';
-  /** Between two writes, on average. */
+  /** The mean interval between writes. */
   readonly everyNs: number;
-  /** So long at least; by default some sectors of a disk. */
+  /** The minimum value size. By default a value spans a few disk sectors. */
   readonly bytesMin?: number;
 }
 

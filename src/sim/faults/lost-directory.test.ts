@@ -8,7 +8,7 @@ import { smallCluster } from '../testing/small-cluster.ts';
 const fault: LostDirectoryFault = { type: 'lost-directory', victims: 'all' };
 const random = makeRandom('lost');
 
-test('one node loses its directory, and no other one before a leader has brought it up to date', async () => {
+test('a second node cannot lose its directory until the first has caught up', async () => {
   const lives: string[] = [];
   const small = smallCluster({
     observers: [
@@ -20,14 +20,14 @@ test('one node loses its directory, and no other one before a leader has brought
   });
   const { cluster, play, pass, count } = small;
   await play(async () => (await injectFault(cluster, fault, random))[Symbol.asyncDispose]());
-  expect(count('directory-lost'), 'nobody has anything yet').toBe(0);
+  expect(count('directory-lost'), 'no node has data yet').toBe(0);
   await pass(2 * SECOND);
   lives.length = 0;
   const first = await play(() => injectFault(cluster, fault, random));
   const second = await play(() => injectFault(cluster, fault, random));
   expect(count('directory-lost')).toBe(1);
   expect(cluster.unfit).toEqual([nodeId('n1')]);
-  expect(cluster.mayDamage(nodeId('n2')), 'two of three would elect nobody').toBe(false);
+  expect(cluster.mayDamage(nodeId('n2')), 'two impaired nodes of three leave no quorum').toBe(false);
   await play(async () => {
     await second[Symbol.asyncDispose]();
     await first[Symbol.asyncDispose]();
@@ -39,7 +39,7 @@ test('one node loses its directory, and no other one before a leader has brought
   expect(count('directory-lost')).toBe(2);
 });
 
-test('nobody loses a directory where a quorum would be gone with it', async () => {
+test('no node loses its directory if that would break the quorum', async () => {
   for (const size of [1, 2]) {
     const { cluster, play, pass, count } = smallCluster({ size });
     await pass(2 * SECOND);

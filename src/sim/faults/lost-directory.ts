@@ -4,9 +4,8 @@ import type { SimCluster } from '../cluster.ts';
 import { type Victims, victimsOf } from './victims.ts';
 
 /**
- * A node goes down, and comes back at the end with an empty directory: its disk was replaced, or somebody
- * took it for another one's. It is the first of the victims whose loss the cluster bears; where it bears none,
- * nothing happens.
+ * Stops a node and restarts it with an empty directory when the fault ends, as after a disk
+ * replacement. It hits the first victim whose loss the cluster can tolerate, if any.
  */
 export interface LostDirectoryFault {
   readonly type: 'lost-directory';

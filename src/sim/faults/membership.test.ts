@@ -10,7 +10,7 @@ import { smallCluster } from '../testing/small-cluster.ts';
 
 const NODES = ['n1', 'n2', 'n3', 'n4', 'n5', 'n6'];
 
-/** Three nodes that vote, and three that start empty. */
+/** Creates a cluster of three voters and three empty spare nodes. */
 async function threeAndThree(seed: string) {
   const coverage = makeCoverage({ nodes: NODES.map(nodeId) });
   const small = smallCluster({ seed, size: 3, spares: 3, observers: [coverage] });
@@ -21,7 +21,7 @@ async function threeAndThree(seed: string) {
   return { ...small, coverage, voters, inject };
 }
 
-test('nodes that start empty know nobody, and serve nobody', async () => {
+test('a spare node knows no leader and rejects requests', async () => {
   const { cluster, play } = await threeAndThree('empty');
   expect(cluster.node('n4').status()).toMatchObject({ role: 'follower', leader: undefined });
   const client = cluster.connect(cluster.nodes[3] ?? ('n4' as never));
@@ -31,12 +31,12 @@ test('nodes that start empty know nobody, and serve nobody', async () => {
 
 test.each<[string, MembershipAim, number]>([
   ['added', { type: 'add', count: 2 }, 5],
-  ['removed, the leader first', { type: 'remove', count: 1, of: 'leader' }, 2],
-  ['removed, as many as there are', { type: 'remove', count: 9, of: 'any' }, 1],
+  ['removed, starting with the leader', { type: 'remove', count: 1, of: 'leader' }, 2],
+  ['removed down to one', { type: 'remove', count: 9, of: 'any' }, 1],
   ['replaced', { type: 'replace', count: 1, of: 'follower' }, 3],
-  ['replaced, all of them', { type: 'replace', count: 9, of: 'any' }, 3],
+  ['all replaced', { type: 'replace', count: 9, of: 'any' }, 3],
   ['named', { type: 'set', voters: ['n2', 'n6'] }, 2],
-])('members are %s, and those who vote now go on', async (_, aim, count) => {
+])('the cluster stays live after members are %s', async (_, aim, count) => {
   const { sim, cluster, pass, play, voters, inject, coverage } = await threeAndThree('aims');
   const leader = cluster.leader;
   await play(() => inject({ type: 'membership', aim, isUndone: false }));
@@ -56,7 +56,7 @@ test.each<[string, MembershipAim, number]>([
   expect(coverage.counts()).toMatchObject({ 'joint-committed': 1, 'configuration-rolled-back': 0 });
 });
 
-test('who shrinks a cluster can let it grow back', async () => {
+test('a cluster that was shrunk grows back when the membership fault is undone', async () => {
   const { sim, cluster, pass, play, voters, inject } = await threeAndThree('back');
   const before = voters();
   const aim: MembershipAim = { type: 'remove', count: 2, of: 'any' };
@@ -69,7 +69,7 @@ test('who shrinks a cluster can let it grow back', async () => {
   expect(await play(() => proveLiveness(sim, cluster))).toBeDefined();
 });
 
-test('a new member that is not there is given up, and those who voted vote on', async () => {
+test('adding an unreachable member is aborted and leaves the voters unchanged', async () => {
   const { cluster, pass, play, voters, inject, coverage } = await threeAndThree('gone');
   for (const node of ['n4', 'n5', 'n6']) cluster.node(node).stop({ type: 'killed' });
   const aim: MembershipAim = { type: 'add', count: 1 };
@@ -83,7 +83,7 @@ test('a new member that is not there is given up, and those who voted vote on', 
   expect(voters()).toBe('n1 n2 n3');
 });
 
-test('a restarted node knows its members by its disk, not by what it was started with', async () => {
+test('a restarted node takes its configuration from its disk, not from its initial settings', async () => {
   const { cluster, pass, play, inject } = await threeAndThree('restart');
   const aim: MembershipAim = { type: 'set', voters: ['n1', 'n4', 'n5'] };
   await play(() => inject({ type: 'membership', aim, isUndone: false }));
@@ -101,7 +101,7 @@ test('a restarted node knows its members by its disk, not by what it was started
   }
 });
 
-test('of damaged disks a change makes no majority, and after a change none is damaged', async () => {
+test('a membership change never gives damaged disks a majority, and no disk is damaged after a change', async () => {
   const { cluster, pass, play, voters, inject } = await threeAndThree('damage');
   expect(cluster.mayDamage(nodeId('n1'))).toBe(true);
   cluster.damaged.add(nodeId('n1'));

@@ -5,32 +5,35 @@ import type { Random } from '../../lib/prng.ts';
 import { nodeId } from '../../raft/core/types.ts';
 import type { SimCluster } from '../cluster.ts';
 
-/** Who leaves: whoever leads when it comes and others, only others, or any. */
+/** Which voters a change removes: the leader first, only followers, or any. */
 export type Leavers = 'leader' | 'follower' | 'any';
 
-/** Other members, from those that vote when it comes; as many as there are. */
+/**
+ * A membership change relative to the voters at injection time. Counts are capped by the available
+ * nodes.
+ */
 export type MembershipAim =
   | { readonly type: 'add'; readonly count: number }
   | { readonly type: 'remove'; readonly count: number; readonly of: Leavers }
-  /** As many join as leave. */
+  /** Adds as many voters as it removes. */
   | { readonly type: 'replace'; readonly count: number; readonly of: Leavers }
-  /** These, whoever votes now. */
+  /** Sets the voters regardless of the current ones. */
   | { readonly type: 'set'; readonly voters: readonly string[] };
 
 /**
- * Somebody asks for other members, again and again until a node says that it is done, or the fault
- * ends. What was asked for goes on all the same.
+ * Requests a membership change, retrying until a node confirms it or the fault ends. A change in
+ * progress is not cancelled.
  */
 export interface MembershipFault {
   readonly type: 'membership';
   readonly aim: MembershipAim;
-  /** At the end somebody asks for those who voted before. */
+  /** Whether the previous voters are requested again when the fault ends. */
   readonly isUndone: boolean;
 }
 
-/** Between two attempts. */
+/** The delay between attempts. */
 const RETRY_NS = { minNs: 20 * MILLISECOND, maxNs: 400 * MILLISECOND };
-/** In the end the cluster is well: whoever undoes a change has to give up at some time all the same. */
+/** The undo continues after the fault has ended, so its attempts need a limit. */
 const ATTEMPTS_MAX = 200;
 
 export function injectMembershipFault(
@@ -55,13 +58,18 @@ function votersOf({ nodes, configuration }: SimCluster): readonly Name[] {
   return nodes.filter((node) => configuration.voters.includes(nodeId(node)));
 }
 
-/** Of damaged disks nothing can be promised: they stay a minority. */
+/**
+ * Returns whether damaged disks would be a minority of `voters`. Raft guarantees nothing otherwise.
+ */
 export function isBearable({ damaged }: SimCluster, voters: readonly Name[]): boolean {
   const lost = voters.filter((voter) => damaged.has(nodeId(voter))).length;
   return voters.length > 0 && 2 * lost < voters.length;
 }
 
-/** @returns undefined when nothing would change, or a majority would be lost */
+/**
+ * Returns the new voters, or undefined if nothing would change or damaged disks would be a
+ * majority.
+ */
 function aimed(
   cluster: SimCluster,
   aim: MembershipAim,

@@ -7,7 +7,7 @@ import type { SimCluster } from '../cluster.ts';
 import { injectFault, type MuteLeaderFault } from './faults.ts';
 import { smallCluster } from '../testing/small-cluster.ts';
 
-/** Of the newest election. */
+/** Returns the highest term in the cluster. */
 function termOf(cluster: SimCluster): number {
   return Math.max(...cluster.statuses().map(({ term }) => term));
 }
@@ -18,7 +18,7 @@ const fault: MuteLeaderFault = {
   lastsNsMax: 10 * SECOND,
 };
 
-test('nobody hears who is elected, and so others are, as long as the fault lasts', async () => {
+test('muting each new leader causes repeated elections until the fault ends', async () => {
   const { cluster, play, pass } = smallCluster();
   const inForce = await play(() => injectFault(cluster, fault, makeRandom('mute')));
   await pass(10 * SECOND);
@@ -28,13 +28,13 @@ test('nobody hears who is elected, and so others are, as long as the fault lasts
   const { leader } = cluster;
   expect(leader).toBeDefined();
   const before = termOf(cluster);
-  // Whatever silence was still to come has gone with the fault.
+  // Ending the fault also cancelled all pending mutings.
   await pass(20 * SECOND);
   expect(cluster.leader).toBe(leader);
   expect(termOf(cluster)).toBe(before);
 });
 
-test('a leader that was elected before is heard', async () => {
+test('the mute-leader fault does not affect a leader that was elected earlier', async () => {
   const { cluster, play, pass } = smallCluster();
   await pass(2 * SECOND);
   const { leader } = cluster;
@@ -46,14 +46,14 @@ test('a leader that was elected before is heard', async () => {
   await play(async () => inForce[Symbol.asyncDispose]());
 });
 
-test('nobody hears a leader that changes members, and so another one is elected', async () => {
+test('muting a leader during a membership change causes a new election', async () => {
   const { sim, cluster, play, pass } = smallCluster();
   await pass(2 * SECOND);
   const old = defined(cluster.leader, 'elected');
   const silence = { ...fault, once: 'changing-members', lastsNsMax: 1000 * SECOND } as const;
   const inForce = await play(() => injectFault(cluster, silence, makeRandom('mute')));
   await pass(5 * SECOND);
-  expect(cluster.leader, 'it is heard as long as it changes nothing').toBe(old);
+  expect(cluster.leader, 'the leader is not muted before it starts a change').toBe(old);
   const gone = cluster.nodes.find((node) => String(node) !== old);
   const voters = cluster.nodes.filter((node) => node !== gone);
   const asked = { deadlineNs: SECOND, random: sim.random('ask') };

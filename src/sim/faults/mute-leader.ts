@@ -4,24 +4,27 @@ import type { SimCluster } from '../cluster.ts';
 import { injectNetworkFault } from './network.ts';
 
 /**
- * Whoever is elected falls silent: what it sends is held, before its first message or a little later, and
- * crosses when it is over. A leader whom nobody hears goes on appending what clients ask of it, and its log
- * is newer than those of the majority that elects the next one: what it and that one do with each other's
- * entries is what Raft §5.4.2 (Figure 8) is about, and whole minutes of other faults hardly come to it.
+ * Holds back the outgoing messages of each new leader, immediately or after a short delay, and
+ * delivers them later. The muted leader keeps appending client writes, so its log diverges from the
+ * majority that elects the next leader. This provokes Raft §5.4.2 (Figure 8), which minutes of
+ * other faults rarely reach.
  *
- * Or whoever begins to change members does: others never hear of that change, and may make another one (§6).
+ * It can instead mute a leader that starts a membership change, so that the others may start a
+ * different one (§6).
  */
 export interface MuteLeaderFault {
   readonly type: 'mute-leader';
-  /** What makes it fall silent; by default that it was elected. */
+  /** The trigger. Defaults to `elected`. */
   readonly once?: 'elected' | 'changing-members';
-  /** From then on until its silence, drawn for each: nothing at all for every other one. */
+  /**
+   * The maximum delay from the trigger to the muting. Half of the leaders are muted without delay.
+   */
   readonly afterNsMax: number;
-  /** How long nobody hears it, drawn for each up to this. */
+  /** The maximum duration of each muting. */
   readonly lastsNsMax: number;
 }
 
-/** The end lets everybody be heard again. */
+/** Disposal unmutes all nodes. */
 export function injectMuteLeaderFault(
   cluster: SimCluster,
   { once = 'elected', afterNsMax, lastsNsMax }: MuteLeaderFault,
@@ -30,7 +33,7 @@ export function injectMuteLeaderFault(
   let isOn = true;
   const silences = new Set<AsyncDisposable>();
   const mute = async (node: NodeId, afterNs: number, lastsNs: number): Promise<void> => {
-    // At once means before it has said anything of it.
+    // With no delay, the leader is muted before it sends its first message.
     if (afterNs > 0) await cluster.sleep(afterNs);
     if (!isOn) return;
     const links = { of: [node], direction: 'sent' } as const;

@@ -5,29 +5,29 @@ import type { SimCluster } from '../cluster.ts';
 import type { MessageTrouble } from '../network/link-trouble.ts';
 import { type Victims, victimsOf } from './victims.ts';
 
-/** Something is wrong with links, until the fault ends. */
+/** Disturbs links until the fault ends. */
 export interface NetworkFault {
   readonly type: 'network';
   readonly links: LinkChoice;
   readonly trouble: LinkTrouble;
 }
 
-/** Which directed links. */
+/** A selection of directed links. */
 export type LinkChoice =
-  /** What these nodes send, what they are sent, or both. */
+  /** The outgoing links, incoming links or both of the given nodes. */
   | { readonly of: Victims; readonly direction: 'sent' | 'received' | 'both' }
-  /** So many random ones, at most all that there are. */
+  /** Up to `count` random links. */
   | { readonly count: number };
 
-/** What is wrong with them. */
+/** The ways in which a link can be disturbed. */
 export type LinkTrouble =
-  /** Messages are lost, come twice or late, by chance. */
+  /** Messages are randomly lost, duplicated or delayed. */
   | ({ readonly type: 'messages' } & MessageTrouble)
-  /** Nothing crosses; what is under way is held. */
+  /** The link is cut, and messages in flight are held. */
   | { readonly type: 'cut' }
-  /** What crosses waits for `delayNs` ± up to `jitterNs`, which is at most as much. */
+  /** Messages are delayed by `delayNs` ± `jitterNs`. The jitter is at most the delay. */
   | { readonly type: 'slow'; readonly delayNs: number; readonly jitterNs: number }
-  /** Connections end, at once and every `everyNs` again, with what is on them. */
+  /** Connections are reset now and every `everyNs`, losing messages in flight. */
   | { readonly type: 'reset'; readonly everyNs: number };
 
 export async function injectNetworkFault(
@@ -58,7 +58,7 @@ export async function injectNetworkFault(
   }
 }
 
-/** In the order of the nodes. */
+/** Returns the selected links in node order. */
 function linksOf(cluster: SimCluster, choice: LinkChoice, random: Random): readonly Link[] {
   const { nodes } = cluster;
   const all = nodes.flatMap((from) =>

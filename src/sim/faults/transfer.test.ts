@@ -5,7 +5,7 @@ import { makeRandom } from '../../lib/prng.ts';
 import { injectFault } from './faults.ts';
 import { smallCluster } from '../testing/small-cluster.ts';
 
-test('the leadership goes to whom the fault names, or to another node', async () => {
+test('a transfer fault moves leadership to the named node, or to any other node by default', async () => {
   const { cluster, play, pass } = smallCluster();
   await pass(2 * SECOND);
   const random = makeRandom('transfer');

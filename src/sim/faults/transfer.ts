@@ -3,10 +3,12 @@ import type { Random } from '../../lib/prng.ts';
 import type { SimCluster } from '../cluster.ts';
 import { type Victims, victimsOf } from './victims.ts';
 
-/** Somebody asks any node that the leadership goes to another one (thesis §3.10). Nothing ends. */
+/**
+ * Sends a leadership transfer request to a random node (thesis §3.10). There is nothing to heal.
+ */
 export interface TransferFault {
   readonly type: 'transfer';
-  /** The first of them is to lead; nobody in particular, where it is not said. */
+  /** The first of these nodes is the target. If omitted, the leader chooses. */
   readonly to?: Victims;
 }
 

@@ -4,21 +4,21 @@ import type { Random } from '../../lib/prng.ts';
 import type { SimCluster } from '../cluster.ts';
 
 /**
- * Whom a fault hits: named, or chosen when it comes. `leader` is who says so of the highest term, and
- * a random node when nobody does; `follower` is a random one that does not lead; `minority` and
- * `majority` are as many random nodes as fit and are needed.
+ * The nodes that a fault hits, either by name or chosen at injection. `leader` is the leader of the
+ * highest term, or a random node if there is none. `follower` is a random non-leader. `minority`
+ * and `majority` are the largest random minority and the smallest random majority.
  */
 export type Victims =
   'one' | 'leader' | 'follower' | 'minority' | 'majority' | 'all' | readonly string[];
 
-/** @returns at least one, in the order of the cluster's nodes */
+/** Returns at least one victim, in node order. */
 export function victimsOf(cluster: SimCluster, victims: Victims, random: Random): readonly Name[] {
   const { nodes } = cluster;
   const chosen = chosenOf(cluster, victims, random);
   for (const node of chosen)
     assert(
       nodes.some((one) => one === node),
-      `there is a node ${node}`,
+      `node ${node} exists`,
     );
   return nodes.filter((node) => chosen.includes(node));
 }

@@ -14,7 +14,7 @@ const fault = {
   moment: 'before',
 } as const;
 
-test('who is elected dies before it could say so, as long as the fault lasts', async () => {
+test('the young-leader fault crashes each new leader before its first message until the fault ends', async () => {
   const restartNs = { minNs: 10 * MILLISECOND, maxNs: 20 * MILLISECOND };
   const small = smallCluster({ profile: { restartNs } });
   const { cluster, play, pass, count } = small;
@@ -33,7 +33,7 @@ test('who is elected dies before it could say so, as long as the fault lasts', a
   expect(count('crashed-at-port')).toBe(before);
 });
 
-test('a leader that was elected before lives on', async () => {
+test('the young-leader fault spares a leader that was elected earlier', async () => {
   const { cluster, play, pass, count } = smallCluster();
   await pass(2 * SECOND);
   const { leader } = cluster;
@@ -44,7 +44,7 @@ test('a leader that was elected before lives on', async () => {
   await play(async () => inForce[Symbol.asyncDispose]());
 });
 
-test('who has voted dies with its answer on the way, and is back before the next timeout', async () => {
+test('the young-voter fault crashes voters after they send a vote and restarts them quickly', async () => {
   const { cluster, play, pass, count } = smallCluster();
   const voters = { ...fault, type: 'young-voter', moment: 'after' } as const;
   const inForce = await play(() => injectFault(cluster, voters, makeRandom('young')));
@@ -56,7 +56,7 @@ test('who has voted dies with its answer on the way, and is back before the next
   expect(cluster.statuses().length).toBe(3);
 });
 
-test('who sends a snapshot dies among its pieces', async () => {
+test('the snapshot-sender fault crashes a node while it sends snapshot chunks', async () => {
   const snapshots = { threshold: 10, trailing: 0, chunkBytes: 64, windowBytes: 64 };
   const node = { ...PROFILE.node, snapshots };
   const { cluster, play, pass, count } = smallCluster({ profile: { node } });

@@ -5,42 +5,45 @@ import type { SimCluster } from '../cluster.ts';
 import type { CrashMoment, PortCall } from '../node-ports.ts';
 import type { RangeNs } from '../profile.ts';
 
-/** When in the steps that follow. */
+/** The crash that follows a trigger event. */
 interface Death {
   readonly how: 'kill' | 'power-failure';
   readonly call: PortCall | 'any';
-  /** At which of these calls since then, from 1; drawn for each up to this. */
+  /**
+   * The crash happens at a random matching call, from the first to the `nthMax`th after the
+   * trigger.
+   */
   readonly nthMax: number;
   readonly moment: CrashMoment;
 }
 
 /**
- * Whoever is elected dies soon: in the very step that made it a leader, or a few calls of its ports
- * later, and starts again after the profile's `restartNs`. What a leader does first is what the next
- * one must not take for more than it is (Raft §5.4.2, Figure 8), and no crash at some time or other
- * falls into those microseconds.
+ * Crashes each new leader in its first step or a few port calls later, and restarts it after the
+ * profile's `restartNs`. The next leader must not treat its first entries as committed (Raft
+ * §5.4.2, Figure 8). A crash at a random time would miss this window of microseconds.
  */
 export interface YoungLeaderFault extends Death {
   readonly type: 'young-leader';
 }
 
 /**
- * Whoever has voted dies soon, and starts again at once: while somebody else stands in the same term, and
- * asks for the vote that is given (Raft §5.2, Figure 2: `votedFor` is on disk before the answer).
+ * Crashes each node shortly after it votes and restarts it immediately, so that another candidate
+ * of the same term may request its vote (Raft §5.2, Figure 2: `votedFor` is durable before the
+ * response).
  */
 export interface YoungVoterFault extends Death {
   readonly type: 'young-voter';
 }
 
 /**
- * Whoever sends a snapshot dies soon: the next leader goes on with it, from its own file (Raft §7). Snapshots
- * are sent seldom, and a crash at some time or other hardly ever meets one.
+ * Crashes each node that sends a snapshot, so that the next leader continues from its own file
+ * (Raft §7). Snapshot transfers are too rare for random crashes to hit.
  */
 export interface SnapshotSenderFault extends Death {
   readonly type: 'snapshot-sender';
 }
 
-/** The end takes back deaths that have not come, and starts who is down because of this fault. */
+/** Disposal disarms the pending crashes and restarts the nodes that this fault stopped. */
 export function injectYoungLeaderFault(
   cluster: SimCluster,
   fault: YoungLeaderFault,
@@ -54,7 +57,7 @@ export function injectYoungLeaderFault(
   });
 }
 
-/** Its end is that of `injectYoungLeaderFault`. */
+/** Disposal works as in `injectYoungLeaderFault`. */
 export function injectYoungVoterFault(
   cluster: SimCluster,
   fault: YoungVoterFault,
@@ -71,7 +74,7 @@ export function injectYoungVoterFault(
   });
 }
 
-/** Its end is that of `injectYoungLeaderFault`. */
+/** Disposal works as in `injectYoungLeaderFault`. */
 export function injectSnapshotSenderFault(
   cluster: SimCluster,
   fault: SnapshotSenderFault,

@@ -11,11 +11,11 @@ import type { NodeView } from './node-view.ts';
 import type { Report } from './report.ts';
 
 /**
- * What is committed, and so may be acknowledged, is on the disks of a majority at that moment (while
- * joint of both, §6), and stays there (Raft §5.3, §8; Figure 2: persistent state). By what disks say is
- * synced, not by what nodes believe. A disk that was damaged on purpose counts with what was synced to
- * it: its node does not start on it again, and such nodes are a minority. So does one that was lost, until
- * its node may vote again.
+ * Checks that an entry is on a majority of disks (of both halves of a joint configuration, §6) when
+ * it is committed, and stays there (Raft §5.3, §8; Figure 2: persistent state). The check uses what
+ * the disks have synced, not what nodes believe. A deliberately damaged disk still counts, since
+ * its node never starts again and such nodes are a minority. A lost disk counts until its node may
+ * vote again.
  */
 export function makeAcknowledgedOnMajority(
   report: Report,
@@ -24,23 +24,23 @@ export function makeAcknowledgedOnMajority(
   first: Configuration,
 ): {
   /**
-   * The view leads, and has committed up to its commit index.
+   * Called when a leader has advanced its commit index.
    *
-   * @param configuration - in force when it counted: before the step, since what a leader appends in it
-   *   comes after, or counts more strictly
+   * @param configuration - the configuration before the step; one appended in the step either
+   *   applies later or is stricter
    */
   committed(view: NodeView, configuration: Configuration): void;
-  /** A client was told of everything up to this index. */
+  /** Called when a response to a client reflects all entries up to `index`. */
   acknowledged(node: NodeId, index: number): void;
-  /** A disk holds something else from this index on, or nothing. */
+  /** Called when a disk's log was replaced or truncated from index `from`. */
   replaced(view: NodeView, from: number): void;
-  /** Its directory was lost, and from now on it votes like all others. */
+  /** Called when a node that lost its directory may vote again. */
   votesAgain(view: NodeView): void;
 } {
   let acknowledgedIndex = 0;
   /**
-   * Of who committed the newest entry, when it did: a majority of it holds that entry and all before
-   * it, and whatever configuration follows, in the log of any later leader, does not take it away.
+   * The configuration that committed the newest entry. A majority of it holds that entry and all
+   * earlier ones, whatever configuration follows.
    */
   let basis: Configuration = first;
   let basisIndex = 0;
@@ -54,7 +54,7 @@ export function makeAcknowledgedOnMajority(
     const names =
       holders.length === 0 ? 'on no disk' : `only on the disks of ${holders.join(', ')}`;
     const { voters, outgoing } = by;
-    return `${names}, of ${isJoint(by) ? `${outgoing.length} and ${voters.length}` : voters.length}`;
+    return `${names} (of ${isJoint(by) ? `${outgoing.length} and ${voters.length}` : voters.length} voters)`;
   };
   return {
     committed({ node, term, log, commitIndex }, configuration) {
@@ -76,26 +76,24 @@ export function makeAcknowledgedOnMajority(
       if (entry !== undefined && isKept(entry)) return;
       const sentence =
         entry === undefined
-          ? `${node} told a client of what stands up to index ${index}, which nobody committed`
-          : `${node} told a client of ${named(entry)}, but it is ${where(entry)}`;
+          ? `${node} acknowledged index ${index} to a client, but no node has committed it`
+          : `${node} acknowledged ${named(entry)} to a client, but it is ${where(entry)}`;
       report('acknowledged-on-majority-of-disks', [node], sentence);
     },
     replaced({ node }, from) {
-      // Whoever holds the newest of them holds those before it.
+      // A disk that holds the newest acknowledged entry also holds the earlier ones.
       const newest = committed.at(acknowledgedIndex);
       if (from > acknowledgedIndex || newest === undefined || isKept(newest)) return;
       const lost = firstLost(committed, from, isKept) ?? newest;
       const sentence =
-        `${node} replaced its log from index ${from} on, and ${named(lost)}, ` +
-        `which a client was told of, is now ${where(lost)}`;
+        `${node} replaced its log from index ${from}, and the acknowledged ${named(lost)} is ` + `now ${where(lost)}`;
       report('acknowledged-on-majority-of-disks', [node], sentence);
     },
     votesAgain({ node }) {
       const newest = committed.at(acknowledgedIndex);
       if (newest === undefined || isKept(newest)) return;
       const sentence =
-        `${node} lost its directory and votes again, but ${named(newest)}, ` +
-        `which a client was told of, is ${where(newest)}`;
+        `${node} lost its directory and votes again, but the acknowledged ${named(newest)} is ` + `${where(newest)}`;
       report('acknowledged-on-majority-of-disks', [node], sentence);
     },
   };

@@ -4,13 +4,14 @@ import type { NodeView } from './node-view.ts';
 import type { Report } from './report.ts';
 
 /**
- * SAFETY (Raft §5.3, Figure 2): up to what a follower acknowledges its log equals the leader's, on its
- * disk. So it is still when the answer arrives: within a term such entries are never replaced. Leaders
- * count it, and where it is wrong it may take long, and a rare order of events, until that shows.
+ * SAFETY (Raft §5.3, Figure 2): a follower's durable log equals the leader's up to the index that
+ * it acknowledges. This still holds when the response arrives, because such entries are never
+ * replaced within a term. A false acknowledgement would otherwise show only much later, after a
+ * rare sequence of events.
  *
- * By its last entry: logs that agree there are equal up to it (log matching).
+ * By log matching, it suffices to compare the last entry.
  *
- * @param leader - who received it
+ * @param leader - the receiver of the response
  */
 export function acknowledgementIsOnDisk(
   report: Report,
@@ -19,10 +20,10 @@ export function acknowledgementIsOnDisk(
   { term, result }: AppendResponse,
 ): void {
   if (!result.success || leader.role !== 'leader' || leader.term !== term) return;
-  // A later leader may have replaced them: the follower has gone on to its term.
+  // The follower has moved to a later term, whose leader may have replaced the entries.
   if (follower === undefined || follower.disk.hard.term > term) return;
   const { matchIndex } = result;
-  // Compacted away at the leader: it cannot say what it held.
+  // The leader has compacted the entry, so there is nothing to compare.
   if (matchIndex < leader.log.base.index) return;
   const onDisk = follower.disk.log.termAt(matchIndex);
   const atLeader = leader.log.termAt(matchIndex);
@@ -30,7 +31,6 @@ export function acknowledgementIsOnDisk(
   const said = (found: number | undefined): string =>
     found === undefined ? 'nothing' : named({ index: matchIndex, term: found as typeof term });
   const sentence =
-    `${follower.node} acknowledged index ${matchIndex} to ${leader.node}, leader of term ${term}, which ` +
-    `holds ${said(atLeader)} there, but on the disk of ${follower.node} is ${said(onDisk)}`;
+    `${follower.node} acknowledged index ${matchIndex} to ${leader.node}, leader of term ` + `${term}, which holds ${said(atLeader)} there, but the disk of ${follower.node} holds ` + `${said(onDisk)}`;
   report('acknowledgement-on-disk', [leader.node, follower.node], sentence);
 }

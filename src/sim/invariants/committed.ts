@@ -1,6 +1,6 @@
 import type { Entry, LogPosition, NodeId } from '../../raft/core/types.ts';
 
-/** The entries that were committed, by index, each as whoever committed it first has it. */
+/** The committed entries by index, as seen at the node that committed each one first. */
 export class Committed {
   readonly #entries: (Entry | undefined)[] = [undefined];
   readonly #nodes: (NodeId | undefined)[] = [undefined];
@@ -13,16 +13,16 @@ export class Committed {
     return this.#entries[index];
   }
 
-  /** Who committed it first. */
+  /** Returns the node that first committed the entry. */
   by(index: number): NodeId | undefined {
     return this.#nodes[index];
   }
 
-  /** @returns the entry that was committed at this index before, if one was */
+  /** Records a commit. Returns the entry previously committed at this index, if any. */
   add(node: NodeId, entry: Entry): LogPosition | undefined {
     const before = this.#entries[entry.index];
     if (before !== undefined) return before;
-    // Behind a snapshot that nobody here has made, indexes may be skipped.
+    // Indexes may be skipped after a snapshot that was not taken in this run.
     while (this.#entries.length < entry.index) {
       this.#entries.push(undefined);
       this.#nodes.push(undefined);

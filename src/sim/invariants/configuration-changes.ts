@@ -12,13 +12,13 @@ import * as say from '../trace/words.ts';
 import type { Report } from './report.ts';
 
 /**
- * A leader begins a change from a configuration that is committed, when it has committed an entry of its
- * own term; and of two configurations that follow each other in a log any two quorums share a server:
- * from C_old to C_old,new, and when that is committed to C_new (Raft §6). To end a change, who was elected
- * by both majorities need not have committed anything itself: had C_new been committed, one of the voters
- * would have had it.
+ * Checks that a leader starts a change only from a committed configuration and after committing an
+ * entry of its own term, and that the quorums of consecutive configurations overlap: C_old, then
+ * C_old,new, and once that is committed C_new (Raft §6). A leader elected by both majorities may
+ * finish a change without a commit of its own, because one of its voters would have had a committed
+ * C_new.
  *
- * @param view - as it was before the step
+ * @param view - the state before the step
  */
 export function oneChangeAtATime(report: Report, view: NodeView, ready: Ready): void {
   if (ready.role !== 'leader') return;
@@ -29,11 +29,11 @@ export function oneChangeAtATime(report: Report, view: NodeView, ready: Ready): 
     const after = decodeConfiguration(entry.data);
     const inStep = ready.entries.find((one) => one.index === ready.commitIndex)?.term;
     const committedTerm = inStep ?? log.termAt(ready.commitIndex);
-    const change = `${node}, leader of term ${ready.term}, went on from ${say.configuration(before)} to ${say.configuration(after)}`;
+    const change = `${node}, leader of term ${ready.term}, changed the configuration from ${say.configuration(before)} to ${say.configuration(after)}`;
     if (!isNextOf(before, after)) {
-      report('one-change-at-a-time', [node], `${change}, which may decide without each other`);
+      report('one-change-at-a-time', [node], `${change}, whose quorums need not overlap`);
     } else if (index > ready.commitIndex) {
-      const sentence = `${change}, though the entry ${index} before is not committed`;
+      const sentence = `${change}, though the previous configuration at index ${index} is not committed`;
       report('one-change-at-a-time', [node], sentence);
     } else if (!isJoint(before) && committedTerm !== ready.term) {
       const sentence = `${change}, though it has committed nothing in its term`;
@@ -50,10 +50,10 @@ function isNextOf(before: Configuration, after: Configuration): boolean {
 }
 
 /**
- * Who leads has the votes of a quorum of the configuration that is in force in its log (Raft §5.2, §6),
- * and they are on disks.
+ * Checks that a new leader has durable votes from a quorum of the configuration in its log (Raft
+ * §5.2, §6).
  *
- * @param view - as it is since it was elected
+ * @param view - the state after the election
  */
 export function electedByQuorum(report: Report, view: NodeView, views: readonly NodeView[]): void {
   const { node, term, log } = view;
@@ -70,9 +70,9 @@ export function electedByQuorum(report: Report, view: NodeView, views: readonly 
 }
 
 /**
- * A leader that is no part of the configuration that it has committed leads no more (Raft §6).
+ * Checks that a leader steps down once it has committed a configuration that excludes it (Raft §6).
  *
- * @param view - as it was before the step
+ * @param view - the state before the step
  */
 export function whoLeftLeadsNoMore(report: Report, view: NodeView, ready: Ready): void {
   const { node, role, term, log, commitIndex } = view;
@@ -80,7 +80,6 @@ export function whoLeftLeadsNoMore(report: Report, view: NodeView, ready: Ready)
   const { index, configuration } = log.configurationAt(Infinity);
   if (index > commitIndex || isVoter(configuration, node)) return;
   const sentence =
-    `${node} leads on in term ${term}, though it committed at index ${index} that ` +
-    `${say.configuration(configuration)} vote, and it does not`;
+    `${node} still leads in term ${term}, though the configuration ` + `${say.configuration(configuration)} that it committed at index ${index} excludes it`;
   report('who-left-leads-no-more', [node], sentence);
 }

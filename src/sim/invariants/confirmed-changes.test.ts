@@ -5,7 +5,7 @@ import { logOf, members, ToldCluster } from './testing/told-cluster.ts';
 
 const ALL = ['n1', 'n2', 'n3'];
 
-/** n1 leads three nodes, and is asked to let only n1 and n2 vote. */
+/** Creates three nodes whose leader n1 has received a request for the voters n1 and n2. */
 function asked(): { readonly told: ToldCluster; readonly answer: (answer: ChangeAnswer) => void } {
   const told = new ToldCluster(3).elect('n1', 1);
   told.replicate(['n2', 'n3'], { term: 1, entries: logOf(1) });
@@ -16,7 +16,7 @@ function asked(): { readonly told: ToldCluster; readonly answer: (answer: Change
   return { told, answer: (answer) => told.observer.changeAnswered(life, 1, answer) };
 }
 
-/** It commits C_old,new and C_new with these voters. */
+/** Commits C_old,new and C_new for the given voters. */
 function commit(told: ToldCluster, voters: readonly string[]): void {
   for (const entry of [members(2, 1, voters, { outgoing: ALL }), members(3, 1, voters)]) {
     told.replicate(ALL, { term: 1, entries: [entry] });
@@ -24,14 +24,14 @@ function commit(told: ToldCluster, voters: readonly string[]): void {
   }
 }
 
-test('a change is confirmed by the entry that lets exactly those vote (§6)', () => {
+test('a change may be confirmed by the entry that makes exactly the requested nodes voters (§6)', () => {
   const { told, answer } = asked();
   commit(told, ['n2', 'n1']);
   answer({ type: 'ok', index: 3 });
   expect(told.broken).toBeUndefined();
 });
 
-test('a change that others took the place of, or that is half made, is not confirmed (§6)', () => {
+test('confirming a superseded or half-finished change violates confirmed-change-was-made (§6)', () => {
   for (const [voters, index, there] of [
     [['n1', 'n3'], 3, 'n1 n3'],
     [['n1', 'n2'], 2, 'n1 n2 n3 -> n1 n2'],
@@ -41,22 +41,21 @@ test('a change that others took the place of, or that is half made, is not confi
     commit(told, voters);
     answer({ type: 'ok', index });
     expect(told.broken).toBe(
-      `confirmed-change-was-made: n1 confirmed that n1 n2 vote since index ${index}, ` +
-        `where ${there} is committed`,
+      `confirmed-change-was-made: n1 confirmed the voters n1 n2 at index ${index}, where ` + `${there} is committed`,
     );
   }
 });
 
-test('what was made before somebody asked for it is no answer', () => {
+test('confirming a change with an entry committed before the request is a violation', () => {
   const { told } = asked();
   commit(told, ['n1', 'n2']);
   const change = { voters: ['n1', 'n2'].map(nodeId), addresses: new Map() };
   told.observer.changeSubmitted(told.lifeOf('n1'), 2, change);
   told.observer.changeAnswered(told.lifeOf('n1'), 2, { type: 'ok', index: 3 });
-  expect(told.broken).toContain('which was committed before they were asked for');
+  expect(told.broken).toContain('committed before the request');
 });
 
-test('who does not know, or refuses, claims nothing', () => {
+test('a rejected or indeterminate membership change violates no invariant', () => {
   for (const type of ['refused', 'unknown'] as const) {
     const { told, answer } = asked();
     answer({ type, error: 'no' });

@@ -8,13 +8,13 @@ import type { Report } from './report.ts';
 
 interface Asked {
   readonly voters: readonly NodeId[];
-  /** All that was committed when it was asked for. */
+  /** The highest committed index at the time of the request. */
   readonly committedIndex: number;
 }
 
 /**
- * Who is told that the members were changed takes machines away: what a node confirms must have been
- * committed, by whoever led, since it was asked for (Raft §6).
+ * Checks that a confirmed membership change was committed, by any leader, after it was requested
+ * (Raft §6). Operators decommission machines based on that confirmation.
  */
 export function makeConfirmedChanges(
   report: Report,
@@ -42,8 +42,8 @@ export function makeConfirmedChanges(
       if (isMade && index > committedIndex) return;
       const there = made === undefined ? 'no configuration' : say.configuration(made);
       const sentence =
-        `${node} confirmed that ${voters.join(' ')} vote since index ${index}, ` +
-        (isMade ? 'which was committed before they were asked for' : `where ${there} is committed`);
+        `${node} confirmed the voters ${voters.join(' ')} at index ${index}, ` +
+        (isMade ? 'which was committed before the request' : `where ${there} is committed`);
       report('confirmed-change-was-made', [node], sentence);
     },
     stopped(node) {

@@ -10,7 +10,7 @@ const found = (...terms: readonly number[]): Restored => ({
   entries: logOf(...terms),
 });
 
-test('what a node was about to write when it died may be there in part: batches are cut anywhere', () => {
+test('the disk view accepts any prefix of the records that were pending when the node died', () => {
   for (const [there, isExplained] of [
     [[], true],
     [[1], true],
@@ -25,7 +25,7 @@ test('what a node was about to write when it died may be there in part: batches 
   }
 });
 
-test('a setting that was written in between takes nothing from what a node was about to write', () => {
+test('a settings record does not consume the pending records of the disk view', () => {
   const view = new DiskView();
   view.handed({ entries: logOf(1) });
   view.written('wal', 10, [{ patienceNs: 5 }]);

@@ -4,7 +4,7 @@ import type { WalRecords } from '../../raft/driver/wal.ts';
 import { type Configuration, NO_CONFIGURATION } from '../../raft/core/configuration.ts';
 import { LogView } from './log-view.ts';
 
-/** One batch of the WAL that was written and that no sync has covered yet. */
+/** A WAL batch that has been written but not synced. */
 interface Batch {
   readonly file: string;
   readonly end: number;
@@ -14,38 +14,43 @@ interface Batch {
 const FRESH: HardState = { term: term(0), votedFor: undefined };
 
 /**
- * What is on a node's disk for good, by what was written to it and what the disk says is synced:
- * not what the node believes. A write that was torn or dropped is known when the node starts again
- * and says what it found.
+ * The durable state of a node's disk, derived from its writes and the disk's sync events rather
+ * than from what the node believes. Torn or dropped writes become known when the node restarts and
+ * reports what it recovered.
  */
 export class DiskView {
   hard: HardState = FRESH;
   readonly log: LogView;
-  /** It says that its node is no newcomer any more. */
+  /** Whether the disk records that its node is no longer a newcomer and may vote. */
   isSettled = false;
-  /** Durable, whole or damaged; by file. */
+  /** The last position of each durable snapshot, intact or damaged, by file name. */
   readonly #snapshots = new Map<string, LogPosition>();
   #partGoneNs = -Infinity;
-  /** Since the last power failure nobody has written: what is found is on the platter. */
+  /**
+   * Whether the page cache was lost since the last write, so that recovery reads only durable data.
+   */
   isCacheLost = false;
-  /** In the order in which they were written; recovery reads them so. */
+  /** The unsynced batches in write order, which is also recovery order. */
   #unsynced: Batch[] = [];
-  /** What the node was about to write: the next batch takes all of it. */
+  /** The records passed to the WAL but not written yet. The next batch takes all of them. */
   #handed: WalRecords[] = [];
-  /** The last batch that was told of, and whether more than it was synced in its file. */
+  /** The last reported batch. `#isMoreSynced` is set if its file was synced beyond its end. */
   #last: { readonly file: string; readonly end: number } | undefined;
   #isMoreSynced = false;
-  /** Files that batches were written to. */
+  /** The files that batches were written to. */
   readonly #written = new Set<string>();
-  /** Files that are synced though no batch was written to them: recovery put there what it found. */
+  /**
+   * The files that were synced without a reported batch, because recovery copied its findings
+   * there.
+   */
   readonly #renewed = new Set<string>();
 
-  /** @param first - the configuration that the node begins with */
+  /** @param first - the node's initial configuration */
   constructor(first?: Configuration) {
     this.log = new LogView(first);
   }
 
-  /** A step gave this to the log. */
+  /** Records that a step passed `records` to the WAL. */
   handed(records: WalRecords): void {
     this.#handed.push(records);
   }
@@ -58,7 +63,7 @@ export class DiskView {
     if (records.length > 0) this.#unsynced.push({ file, end, records });
   }
 
-  /** @returns the first index that was replaced; Infinity when the log only grew */
+  /** Records a sync. Returns the first replaced index, or Infinity if the log only grew. */
   synced(file: string, bytes: number): number {
     let replaced = Infinity;
     if (!this.#written.has(file)) {
@@ -69,7 +74,8 @@ export class DiskView {
     if (file === this.#last?.file && bytes > this.#last.end) this.#isMoreSynced = true;
     for (;;) {
       const batch = this.#unsynced[0];
-      // A batch counts only behind those before it: recovery stops at the first that is missing.
+      // A batch counts only after all earlier ones, since recovery stops at the first missing
+      // batch.
       if (batch === undefined || batch.file !== file || batch.end > bytes) return replaced;
       this.#unsynced.shift();
       replaced = Math.min(replaced, replay(this, batch));
@@ -85,14 +91,18 @@ export class DiskView {
     return newest;
   }
 
-  /** A part of a snapshot lost its name at this instant: to be removed, or for another one. */
+  /** Records the time at which a partial snapshot file was removed or renamed. */
   partGone(atNs: number): void {
     this.#partGoneNs = atNs;
   }
 
-  /** A snapshot's file is durable under its name; or, with no bytes, no more. @returns true when it is new */
+  /**
+   * Records that a snapshot file is durable, or no longer is if `bytes` is 0. Returns whether it is
+   * new.
+   */
   snapshotSynced(file: string, last: LogPosition, bytes: number, atNs: number = Infinity): boolean {
-    // One of the same position takes its place: until its name is durable, the old one has it.
+    // A snapshot of the same position is replacing this one, which counts until the rename is
+    // durable.
     if (bytes === 0 && atNs === this.#partGoneNs) return false;
     const isNew = bytes > 0 && !this.#snapshots.has(file);
     if (bytes > 0) this.#snapshots.set(file, last);
@@ -100,28 +110,29 @@ export class DiskView {
     return isNew;
   }
 
-  /** Where the log would end after any crash: behind the newest snapshot where it does not hold that one. */
+  /**
+   * The end of the log after any crash. If the log lacks the newest snapshot's last entry, that
+   * entry is the end.
+   */
   get last(): LogPosition {
     const { snapshot, log } = this;
     if (snapshot === undefined || log.holds(snapshot)) return log.last;
     return snapshot;
   }
 
-  /** In force there; undefined where the log says nothing of it. */
+  /** The configuration at `last`, or undefined if the log does not reach that position. */
   get configuration(): Configuration | undefined {
     const { snapshot, log } = this;
     return snapshot === undefined || log.holds(snapshot) ? log.configuration : undefined;
   }
 
   /**
-   * A node has read this disk. What it found must be all that was synced, and behind that what was
-   * written, up to any batch: also one that was written in the very call in which the node died, and
-   * so was not told of.
-   *
-   * @returns true when it is; from now on nothing else counts as written
+   * Returns whether a recovered state is explained by the writes: all synced batches plus a prefix
+   * of the unsynced ones. The prefix may include an unreported batch, written by the call in which
+   * the node died. On success, all other writes are discarded.
    */
   explains(restored: Restored): boolean {
-    // It may have died in the write of a batch that took only the first of what waited.
+    // The node may have died while writing a batch with only some of the pending records.
     const untold = this.#handed.map((records) => ({ file: '', end: 0, records: [records] }));
     const candidates = [...this.#unsynced, ...untold];
     for (let kept = candidates.length; kept >= 0; kept--) {
@@ -133,7 +144,7 @@ export class DiskView {
       this.#unsynced = candidates.slice(0, kept);
       this.#handed = [];
       if (isUntoldSynced || this.#renewed.size > 0) this.#settle();
-      // It is about to write that its log begins behind the snapshot.
+      // The node is about to record that its log starts after the snapshot.
       const { base, configuration } = restored;
       if (isJoined) this.#handed = [{ base, isReplaced: true, configuration }];
       return true;
@@ -141,7 +152,10 @@ export class DiskView {
     return false;
   }
 
-  /** Recovery synced the last of what it found, where it was or in a new place: all is durable. */
+  /**
+   * Marks everything that recovery found as durable, since recovery synced it in place or in a new
+   * file.
+   */
   #settle(): void {
     for (const batch of this.#unsynced) replay(this, batch);
     this.#unsynced = [];
@@ -150,9 +164,9 @@ export class DiskView {
   }
 
   /**
-   * True when this entry, or a snapshot that holds it, would be found after any crash.
+   * Returns whether the entry, or a snapshot that covers it, survives any crash.
    *
-   * @param position - a committed one: a snapshot holds nothing else
+   * @param position - must be committed, since snapshots cover only committed entries
    */
   holds(position: LogPosition): boolean {
     if (this.log.holds(position)) return true;
@@ -160,7 +174,10 @@ export class DiskView {
   }
 }
 
-/** A node stores a setting, or that it is new no more, also when no step has asked for it. */
+/**
+ * Returns whether the records come from a step. A node also writes settings and its newcomer flag
+ * on its own.
+ */
 function isOfStep({ hardState, base, entries = [] }: WalRecords): boolean {
   return hardState !== undefined || base !== undefined || entries.length > 0;
 }
@@ -186,7 +203,7 @@ function replay(
   return replaced;
 }
 
-/** A log that lacks the last entry of the snapshot begins behind the snapshot (Raft §7). */
+/** Restarts the log after the snapshot if it lacks the snapshot's last entry (Raft §7). */
 function joined(
   { hard, log }: { readonly hard: HardState; readonly log: LogView },
   { snapshot, configuration }: Restored,

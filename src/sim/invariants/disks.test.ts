@@ -13,42 +13,39 @@ import {
   voteRequest,
 } from './testing/told-cluster.ts';
 
-/** n1 leads term 1; its entry is on the disks of n1 and n2, and committed. */
+/** Creates a cluster whose leader n1 has committed one entry on the disks of n1 and n2. */
 function committed(): ToldCluster {
   const told = new ToldCluster(3).elect('n1', 1);
   told.replicate(['n2'], { term: 1, entries: logOf(1) });
   return told.step('n1', { commit: 1 }).apply('n1', 1);
 }
 
-test('a commit that is on one disk of three breaks the majority (§5.3)', () => {
+test('a commit that is on one of three disks violates the disk majority invariant (§5.3)', () => {
   const told = new ToldCluster(3).elect('n1', 1);
   told.step('n2', { term: 1, entries: logOf(1) }).step('n1', { commit: 1 });
   expect(told.broken).toBe(
-    'acknowledged-on-majority-of-disks: n1 committed entry 1 of term 1 as leader of term 1, ' +
-      'but it is only on the disks of n1, of 3',
+    'acknowledged-on-majority-of-disks: n1 committed entry 1 of term 1 as leader of term 1, ' + 'but it is only on the disks of n1 (of 3 voters)',
   );
 });
 
-test('an answer about what nobody committed breaks it (§8)', () => {
+test('acknowledging an uncommitted index violates the disk majority invariant (§8)', () => {
   const told = new ToldCluster(3).elect('n1', 1);
   told.answer('n1', told.submit('n1', 'command'), 1);
   expect(told.broken).toBe(
-    'acknowledged-on-majority-of-disks: n1 told a client of what stands up to index 1, ' +
-      'which nobody committed',
+    'acknowledged-on-majority-of-disks: n1 acknowledged index 1 to a client, but no node has committed it',
   );
 });
 
-test('a disk that drops an acknowledged entry, and leaves a minority, breaks it (§5.3)', () => {
+test('overwriting an acknowledged entry so that only a minority holds it is a violation (§5.3)', () => {
   const told = committed();
   told.answer('n1', told.submit('n1', 'command'), 1);
   told.replicate(['n2'], { term: 2, entries: [entry(1, 2)] });
   expect(told.broken).toBe(
-    'acknowledged-on-majority-of-disks: n2 replaced its log from index 1 on, and entry 1 of ' +
-      'term 1, which a client was told of, is now only on the disks of n1, of 3',
+    'acknowledged-on-majority-of-disks: n2 replaced its log from index 1, and the ' + 'acknowledged entry 1 of term 1 is now only on the disks of n1 (of 3 voters)',
   );
 });
 
-test('an old append that takes acknowledged entries away breaks it (§5.3)', () => {
+test('a stale append that truncates acknowledged entries is a violation (§5.3)', () => {
   const told = new ToldCluster(3)
     .elect('n1', 1)
     .step('n1', { entries: [entry(2, 1)] })
@@ -56,17 +53,17 @@ test('an old append that takes acknowledged entries away breaks it (§5.3)', () 
   told.replicate(['n2'], { term: 1, entries: logOf(1, 1) });
   told.step('n1', { commit: 2 }).apply('n1', 1, 2);
   told.answer('n1', told.submit('n1', 'command'), 2).replicate(['n2'], { entries: logOf(1) });
-  expect(told.broken).toContain('replaced its log from index 1 on, and entry 2 of term 1');
+  expect(told.broken).toContain('from index 1, and the acknowledged entry 2 of term 1');
 });
 
-test('the same entry written again keeps it, and so does a minority that drops it (§5.3)', () => {
+test('rewriting an acknowledged entry, or dropping it on a minority, is no violation (§5.3)', () => {
   const told = committed().replicate(['n3'], { term: 1, entries: logOf(1) });
   told.answer('n1', told.submit('n1', 'command'), 1).replicate(['n2'], { entries: logOf(1) });
   told.replicate(['n3'], { term: 2, entries: [entry(1, 2)] });
   expect(told.broken).toBeUndefined();
 });
 
-test('what is synced counts, not what is written: the rest of a file may be torn (§5.3)', () => {
+test('the disk majority invariant counts only the synced part of a file (§5.3)', () => {
   const told = new ToldCluster(3).elect('n1', 1);
   told
     .step('n2', { term: 1, entries: logOf(1) })
@@ -75,7 +72,7 @@ test('what is synced counts, not what is written: the rest of a file may be torn
   expect(told.broken).toContain('acknowledged-on-majority-of-disks');
 });
 
-test('a disk that was damaged keeps counting with what was synced to it', () => {
+test('a deliberately damaged disk still counts towards the majority', () => {
   const told = committed();
   told.observer.happened({ kind: 'bit-flipped', node: nodeId('n2') });
   told.stop('n2', { type: 'killed' }).stop('n2', { type: 'refused', error: new Error('damage') });
@@ -83,20 +80,20 @@ test('a disk that was damaged keeps counting with what was synced to it', () => 
   expect(told.broken).toBeUndefined();
 });
 
-test('a term that goes back on a disk breaks it (§5.1)', () => {
+test('writing a lower term to disk violates disk-term-never-back (§5.1)', () => {
   const told = new ToldCluster(3).write('n1', { hardState: hard(3) });
   expect(told.write('n1', { hardState: hard(2) }).broken).toBe(
-    'disk-term-never-back: n1 wrote term 2 to its disk behind term 3',
+    'disk-term-never-back: n1 wrote term 2 to its disk after term 3',
   );
 });
 
-test('a term in memory that goes back breaks it, from what was found on the disk on (§5.1)', () => {
+test('an in-memory term below the recovered term violates disk-term-never-back (§5.1)', () => {
   const told = new ToldCluster(3).step('n1', { term: 3, hard: hard(3) }).sync('n1');
   told.stop('n1').start('n1').step('n1', { term: 0 });
   expect(told.broken).toBe('disk-term-never-back: n1 went back from term 3 to term 0');
 });
 
-test('a second vote in a term breaks it, also in another life (§5.2)', () => {
+test('a second vote in the same term violates vote-kept, even after a restart (§5.2)', () => {
   const told = new ToldCluster(3).write('n3', { hardState: hard(2, 'n1') }).sync('n3');
   told.stop('n3').start('n3', { hardState: hard(2, 'n1') });
   expect(told.write('n3', { hardState: hard(2, 'n2') }).broken).toBe(
@@ -104,33 +101,32 @@ test('a second vote in a term breaks it, also in another life (§5.2)', () => {
   );
 });
 
-test('a vote in the next term, and one that a power failure took, may be given anew (§5.2)', () => {
+test('a node may vote again in a new term, or after a power failure lost its unsynced vote (§5.2)', () => {
   const told = new ToldCluster(3).write('n3', { hardState: hard(2, 'n1') }).sync('n3');
   told.write('n3', { hardState: hard(3, 'n2') });
-  // It never reached the disk, and so never left the node.
+  // The vote never reached the disk, so it was never sent.
   told.stop('n3').start('n3', { hardState: hard(2, 'n1') });
   told.write('n3', { hardState: hard(3, 'n1') }).sync('n3');
   expect(told.broken).toBeUndefined();
 });
 
-test('a vote that arrives before it is on the disk breaks it (§5.2, Figure 2)', () => {
+test('a vote that arrives before it is durable violates vote-kept (§5.2, Figure 2)', () => {
   const told = new ToldCluster(3).step('n1', { role: 'candidate', term: 2, hard: hard(2, 'n1') });
   told.step('n2', { term: 2, hard: hard(2, 'n1') }).step('n1', {}, [vote('n2', 2)]);
   expect(told.broken).toBe(
-    'vote-kept: n1 received the vote of n2 in term 2, but on the disk of n2 is term 0 with a ' +
-      'vote for nobody',
+    'vote-kept: n1 received the vote of n2 in term 2, but the disk of n2 holds term 0 with a ' + 'vote for nobody',
   );
 });
 
-test('a candidate that asks before its own vote is on its disk breaks it (§5.2, Figure 2)', () => {
+test("requesting votes before the candidate's own vote is durable violates vote-kept (§5.2, Figure 2)", () => {
   const told = new ToldCluster(3).step('n1', { role: 'candidate', term: 2, hard: hard(2, 'n1') });
   const asked = (): ToldCluster => told.step('n2', {}, [voteRequest('n1', 2)]);
   expect(asked().broken).toBe(
-    'vote-kept: n1 asked for votes in term 2, but on its disk is term 0 with a vote for nobody',
+    'vote-kept: n1 requested votes in term 2, but its disk holds term 0 with a vote for nobody',
   );
 });
 
-test('a candidate that asks when its vote is on its disk, and is heard later, may (§5.2)', () => {
+test('a vote request sent after a durable self-vote may arrive late without a violation (§5.2)', () => {
   const told = new ToldCluster(3).step('n1', { role: 'candidate', term: 2, hard: hard(2, 'n1') });
   told.sync('n1').step('n2', {}, [voteRequest('n1', 2)]);
   told.step('n1', { role: 'follower', term: 3, hard: hard(3) }).sync('n1');
@@ -138,20 +134,19 @@ test('a candidate that asks when its vote is on its disk, and is heard later, ma
 });
 
 test.each([
-  ['is not on its disk', logOf(1), false, 2, 'is nothing'],
-  ['it does not hold', logOf(1), true, 2, 'is nothing'],
-  ['differs from the leader', [entry(1, 1), entry(2, 0)], true, 2, 'is entry 2 of term 0'],
-])('a follower that acknowledges what %s breaks it (§5.3)', (_, entries, isSynced, index, what) => {
+  ['is not synced', logOf(1), false, 2, 'holds nothing'],
+  ['it does not have', logOf(1), true, 2, 'holds nothing'],
+  ["differs from the leader's", [entry(1, 1), entry(2, 0)], true, 2, 'holds entry 2 of term 0'],
+])('a follower that acknowledges an entry that %s violates acknowledgement-on-disk (§5.3)', (_, entries, isSynced, index, what) => {
   const told = new ToldCluster(3).elect('n1', 1).step('n1', { entries: [entry(2, 1)] });
   told.step('n2', { term: 1, hard: hard(1, 'n1'), entries: isSynced ? entries : logOf(1, 1) });
   if (isSynced) told.sync('n2');
   expect(told.step('n1', {}, [acknowledgement('n2', 1, index)]).broken).toBe(
-    `acknowledgement-on-disk: n2 acknowledged index 2 to n1, leader of term 1, which holds entry 2 ` +
-      `of term 1 there, but on the disk of n2 ${what}`,
+    'acknowledgement-on-disk: n2 acknowledged index 2 to n1, leader of term 1, which holds ' + `entry 2 of term 1 there, but the disk of n2 ${what}`,
   );
 });
 
-test('a late acknowledgement is none of a later leader, nor of a follower that has gone on (§5.3)', () => {
+test('a late acknowledgement is not checked once the leader or the follower is in a later term (§5.3)', () => {
   const told = new ToldCluster(3).elect('n1', 1);
   told.replicate(['n2'], { term: 1, hard: hard(1, 'n1'), entries: logOf(1) });
   told.step('n1', {}, [acknowledgement('n2', 1, 1)]);
@@ -161,7 +156,9 @@ test('a late acknowledgement is none of a later leader, nor of a follower that h
   expect(told.broken).toBeUndefined();
 });
 
-/** n2 holds entry 1 of term 1 and entry 2 of term 2, and votes in term 3 for n1, whose log ends so. */
+/**
+ * Makes n2, which holds entries of terms 1 and 2, vote in term 3 for n1, whose log ends at `last`.
+ */
 function voted(last: readonly [number, number]): ToldCluster {
   const told = new ToldCluster(3).elect('n3', 1).elect('n3', 2);
   told.replicate(['n2'], { term: 2, hard: hard(2), entries: logOf(1, 2) });
@@ -173,20 +170,20 @@ function voted(last: readonly [number, number]): ToldCluster {
 
 test.each([
   ['shorter', [1, 2]],
-  ['longer, and of an older term', [7, 1]],
-] as const)('a vote for a log that is %s breaks it (§5.4.1)', (_how, last) => {
+  ['longer but of an older term', [7, 1]],
+] as const)('a vote for a candidate whose log is %s violates vote-for-complete-log (§5.4.1)', (_how, last) => {
   expect(voted(last).broken).toBe(
     `vote-for-complete-log: n2 voted in term 3 for n1, whose log ends with entry ${last[0]} of term ` +
       `${last[1]}, though its own ends with entry 2 of term 2`,
   );
 });
 
-test('a vote for a log that ends as the voter’s, or newer, is right (§5.4.1)', () => {
+test('a vote for a candidate whose log is at least as up to date is no violation (§5.4.1)', () => {
   expect(voted([2, 2]).broken).toBeUndefined();
   expect(voted([1, 3]).broken).toBeUndefined();
 });
 
-test('a late vote of a voter that has gone on is no offence (§5.2)', () => {
+test('a late vote from a voter that has moved to a later term is no violation (§5.2)', () => {
   const told = new ToldCluster(3).step('n1', { role: 'candidate', term: 2, hard: hard(2, 'n1') });
   told.step('n2', { term: 2, hard: hard(2, 'n1') }).sync('n2');
   told
@@ -200,25 +197,24 @@ test.each([
   [
     'its term',
     { hardState: hard(1) },
-    'disk-term-never-back: n2 synced term 2 and found term 1 again',
+    'disk-term-never-back: n2 synced term 2 but recovered term 1',
   ],
   [
     'its vote',
     { hardState: hard(2) },
-    'vote-kept: n2 synced its vote for n1 in term 2 and found one for nobody again',
+    'vote-kept: n2 synced its vote for n1 in term 2 but recovered a vote for nobody',
   ],
   [
     'an entry',
     { hardState: hard(2, 'n1'), entries: logOf(1) },
-    'synced-found-again: n2 synced entry 2 of term 1 and found nothing there again',
+    'synced-found-again: n2 synced entry 2 of term 1 but recovered nothing at that index',
   ],
   [
-    'what was never written',
+    'the log length',
     { hardState: hard(2, 'n1'), entries: logOf(1, 1, 1) },
-    'synced-found-again: n2 found term 2 and a log up to index 3 on its disk, which was never ' +
-      'written so (synced: term 2, index 2)',
+    'synced-found-again: n2 recovered term 2 and a log up to index 3, which it never wrote ' + '(synced: term 2, index 2)',
   ],
-])('a start that does not find %s as it was synced breaks it (Figure 2)', (_what, found, says) => {
+])('a restart that recovers %s differently from what was synced is a violation (Figure 2)', (_what, found, says) => {
   const told = new ToldCluster(3);
   told.replicate(['n2'], { term: 2, hard: hard(2, 'n1'), entries: logOf(1, 1) });
   expect(told.stop('n2').start('n2', { entries: logOf(1, 1), ...found }).broken).toBe(says);
@@ -226,22 +222,22 @@ test.each([
 
 test.each([
   ['lost', logOf(1), 'only on the disks of n1'],
-  ['there again, in the page cache alone', logOf(1, 1), 'only on the disks of n1'],
-])('a write that no sync covered may be %s, and counts as on no disk', (_how, entries, says) => {
+  ['recovered from the page cache', logOf(1, 1), 'only on the disks of n1'],
+])('an unsynced write may be %s, and does not count towards a majority of disks', (_how, entries, says) => {
   const told = new ToldCluster(3)
     .elect('n1', 1)
     .step('n1', { entries: [entry(2, 1)] })
     .sync('n1');
   told.replicate(['n2'], { term: 1, entries: logOf(1) }).step('n2', { entries: [entry(2, 1)] });
   told.stop('n2', { type: 'killed' }).start('n2', { entries });
-  expect(told.broken, 'the start is all right').toBeUndefined();
+  expect(told.broken, 'the restart is no violation').toBeUndefined();
   expect(told.step('n1', { commit: 2 }).broken).toContain(says);
 });
 
 test.each([
-  ['where it was', 'wal'],
+  ['in place', 'wal'],
   ['in a new file', 'wal-2'],
-])('what recovery syncs %s counts as on the disk', (_where, file) => {
+])('entries that recovery syncs %s count as durable', (_where, file) => {
   const told = new ToldCluster(3).elect('n1', 1);
   told.step('n2', { term: 1, entries: logOf(1) }).stop('n2', { type: 'killed' });
   told.observer.synced(nodeId('n2'), file, 10_000);
@@ -249,7 +245,7 @@ test.each([
   expect(told.broken).toBeUndefined();
 });
 
-test('a batch that was written in the call in which the node died may be found', () => {
+test('recovery may find a batch that was written by the call in which the node died', () => {
   const told = new ToldCluster(3);
   const { observer } = told;
   const handed = { hardState: hard(1, 'n1'), entries: [] };
@@ -261,22 +257,22 @@ test('a batch that was written in the call in which the node died may be found',
 });
 
 test.each([
-  ['an assertion of its own', new InvariantError('the clock is monotonic'), 'failed'],
+  ['an internal assertion', new InvariantError('the clock is monotonic'), 'failed'],
   ['a bug', new TypeError('x is not a function'), 'failed'],
-  ['asking for a file that was never there', new DiskError('ENOENT', 'read', 'x'), 'failed'],
-  ['a disk that nobody damaged', new Error('batch 3 is damaged'), 'refused'],
-] as const)('a node that stops by %s is a failure', (_why, error, type) => {
+  ['a missing file', new DiskError('ENOENT', 'read', 'x'), 'failed'],
+  ['damage that no fault caused', new Error('batch 3 is damaged'), 'refused'],
+] as const)('a node that stops because of %s violates node-failed', (_why, error, type) => {
   const told = new ToldCluster(3).stop('n2', { type, error });
   expect(told.broken).toMatch(new RegExp(`^node-failed: n2 .* ${error.message}$`));
 });
 
-test('a node that stops since its disk failed, was killed or lost its power is none', () => {
+test('a kill, a power failure or a disk error does not violate node-failed', () => {
   const told = new ToldCluster(3).stop('n1', { type: 'killed' }).stop('n2');
   told.stop('n3', { type: 'failed', error: new DiskError('EIO', 'sync', 'wal') });
   expect(told.broken).toBeUndefined();
 });
 
-/** Two entries are committed, and a client was told of both. */
+/** Creates a cluster that has committed two entries and acknowledged them to a client. */
 function acknowledged(): ToldCluster {
   const told = new ToldCluster(3)
     .elect('n1', 1)
@@ -287,15 +283,14 @@ function acknowledged(): ToldCluster {
   return told.answer('n1', told.submit('n1', 'command'), 2);
 }
 
-test('a linearizable read behind what was acknowledged before it came breaks it (thesis §6.4)', () => {
+test('a linearizable read that misses an earlier acknowledged write is a violation (thesis §6.4)', () => {
   const told = acknowledged();
   expect(told.answer('n3', told.submit('n3', 'read'), 1, 'n2').broken).toBe(
-    'read-reflects-acknowledged: a linearizable read at n3 was served by n2 in term 1 from a ' +
-      'state up to index 1, though n1 had told a client of index 2 before the read began',
+    'read-reflects-acknowledged: a linearizable read at n3 was served by n2 in term 1 from a ' + 'state up to index 1, though n1 had acknowledged index 2 before the read began',
   );
 });
 
-test('so does a read behind what an earlier read has shown (thesis §6.4)', () => {
+test('a linearizable read that is older than an earlier read is a violation (thesis §6.4)', () => {
   const told = acknowledged()
     .step('n1', { entries: [entry(3, 1)] })
     .sync('n1');
@@ -304,10 +299,10 @@ test('so does a read behind what an earlier read has shown (thesis §6.4)', () =
     .step('n1', { commit: 3 })
     .apply('n1', 3);
   told.answer('n1', told.submit('n1', 'read'), 3);
-  expect(told.answer('n2', told.submit('n2', 'read'), 2).broken).toContain('of index 3 before');
+  expect(told.answer('n2', told.submit('n2', 'read'), 2).broken).toContain('acknowledged index 3 before');
 });
 
-test('so does one that is served in a term that was over before it came (thesis §6.4)', () => {
+test('a linearizable read served in a term that ended before the read began is a violation (thesis §6.4)', () => {
   const told = acknowledged().elect('n2', 2);
   expect(told.answer('n1', told.submit('n1', 'read'), 2).broken).toBe(
     'read-reflects-acknowledged: a linearizable read at n1 was served by n1 in term 1, ' +
@@ -315,16 +310,16 @@ test('so does one that is served in a term that was over before it came (thesis 
   );
 });
 
-test('a read that came before the next election may be served by the old leader (thesis §6.4)', () => {
+test('the old leader may serve a read that arrived before the next election (thesis §6.4)', () => {
   const told = acknowledged();
   const early = told.submit('n1', 'read');
   expect(told.elect('n2', 2).answer('n1', early, 2).broken).toBeUndefined();
 });
 
 test.each([
-  ['that came before the answer left', 'read'],
-  ['that may be stale', 'stale'],
-] as const)('a read %s may show less (thesis §6.4)', (_which, what) => {
+  ['that arrived before the acknowledgement', 'read'],
+  ['with stale consistency', 'stale'],
+] as const)('a read %s may miss an acknowledged write (thesis §6.4)', (_which, what) => {
   const told = new ToldCluster(3);
   const early = told.submit('n3', 'read');
   told.elect('n1', 1).replicate(['n2'], { term: 1, entries: logOf(1) });
@@ -336,23 +331,22 @@ test.each([
 
 const ask: Input = { type: 'read', id: 5 };
 
-test('a read that is confirmed though only a minority heard the leader since breaks it (§6.4)', () => {
+test('confirming a read after reaching only a minority violates read-confirmed (§6.4)', () => {
   const told = new ToldCluster(3).elect('n1', 1).step('n2', { term: 1 }, [heartbeat('n1', 1)]);
   told.step('n1', {}, [ask]);
   expect(told.step('n1', { reads: [5] }).broken).toBe(
-    'read-confirmed: n1 confirmed a linearizable read as leader of term 1, ' +
-      'of which, since it came, only n1, of 3, have heard',
+    'read-confirmed: n1 confirmed a linearizable read as leader of term 1, but only n1 (of 3 ' + 'voters) heard from it after the read arrived',
   );
 });
 
-test('a majority that heard it, and then of the next term, confirms it all the same (§6.4)', () => {
+test('a majority that heard the leader confirms a read even if it then moves to a later term (§6.4)', () => {
   const told = new ToldCluster(3).elect('n1', 1).step('n1', {}, [ask]);
   told.step('n2', { term: 2 }, [heartbeat('n1', 1)]);
   told.step('n2', {}, [heartbeat('n3', 2)]).step('n1', { reads: [5] });
   expect(told.broken).toBeUndefined();
 });
 
-test('what heard the leader in an earlier life of the read’s number does not count (§6.4)', () => {
+test('heartbeats from before a restart do not confirm a new read with the same id (§6.4)', () => {
   const told = new ToldCluster(3).elect('n1', 1).step('n1', {}, [ask]);
   told
     .step('n2', { term: 1 }, [heartbeat('n1', 1)])

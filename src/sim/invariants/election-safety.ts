@@ -3,12 +3,16 @@ import type { NodeView } from './node-view.ts';
 import type { Report } from './report.ts';
 
 /**
- * At most one leader is elected in a term (Raft §5.2, Figure 3). A node that is elected again in a
- * later life counts as another one: it has forgotten that it led, and what it said.
+ * Checks that at most one leader is elected per term (Raft §5.2, Figure 3). A later incarnation of
+ * the same node counts as a different leader, because it has forgotten its leadership and its
+ * messages.
  */
 export function makeElectionSafety(report: Report): {
   elected(view: NodeView): void;
-  /** Terms above this one, which it led as the only voter, never reached its disk, nor another node. */
+  /**
+   * Forgets the terms after `above` that the node led as sole voter and that reached neither its
+   * disk nor a peer.
+   */
   forget(node: NodeId, above: number): void;
 } {
   const leaders = new Map<number, Pick<NodeView, 'node' | 'life'>>();
@@ -21,8 +25,7 @@ export function makeElectionSafety(report: Report): {
         report('election-safety', [other.node, node], sentence);
       } else if (other.life !== life) {
         const sentence =
-          `${node} leads in term ${term} in its life ${life}, ` +
-          `though its life ${other.life} led in that term`;
+          `incarnation ${life} of ${node} leads in term ${term}, which its incarnation ` + `${other.life} already led`;
         report('election-safety', [node], sentence);
       }
     },

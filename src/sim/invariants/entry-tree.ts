@@ -1,20 +1,20 @@
 import type { Entry, LogPosition, NodeId } from '../../raft/core/types.ts';
 
-/** An entry that somebody has appended. */
+/** An entry that some node has appended. */
 export interface KnownEntry {
   readonly entry: Entry;
-  /** Of the entry before it. */
+  /** The term of the preceding entry. */
   readonly previousTerm: number;
-  /** Who appended it first, as far as was seen. */
+  /** The first node that was seen to append the entry. */
   readonly node: NodeId;
-  /** Another term's entry of the same index. */
+  /** The next entry with the same index and a different term. */
   readonly next: KnownEntry | undefined;
 }
 
 /**
- * Every entry that anybody ever appended, by index and term. Where each has one content and one
- * predecessor the logs are branches of one tree, and a position names a whole log up to it: that is
- * the log matching property, by induction (§5.3).
+ * Every entry that any node ever appended, by index and term. If each has a single content and
+ * predecessor, all logs are branches of one tree and a position identifies the entire log up to it.
+ * By induction, that is the log matching property (§5.3).
  */
 export class EntryTree {
   #known: (KnownEntry | undefined)[] = [];
@@ -25,7 +25,7 @@ export class EntryTree {
     return known;
   }
 
-  /** @returns what was known of this position before, if anything */
+  /** Records an entry. Returns the entry previously recorded at its position, if any. */
   learn(node: NodeId, entry: Entry, previousTerm: number): KnownEntry | undefined {
     const known = this.at(entry);
     if (known === undefined) {
@@ -34,7 +34,9 @@ export class EntryTree {
     return known;
   }
 
-  /** Forgets what this node appended first in later terms: nobody has any of it any more. */
+  /**
+   * Forgets the entries that the node created after `aboveTerm`, since no node has them any more.
+   */
   forget(node: NodeId, aboveTerm: number): void {
     const kept = (known: KnownEntry | undefined): KnownEntry | undefined => {
       if (known === undefined) return undefined;
@@ -45,13 +47,13 @@ export class EntryTree {
     this.#known = this.#known.map(kept);
   }
 
-  /** True when a log that ends in `last` holds an entry of this position. */
+  /** Returns whether a log that ends at `last` contains `position`. */
   leadsTo(last: LogPosition, position: LogPosition): boolean {
     let { index, term }: { index: number; term: number } = last;
     while (index > position.index) {
       let known = this.#known[index];
       while (known !== undefined && known.entry.term !== term) known = known.next;
-      // Compacted, or never seen: what lies before cannot be told.
+      // The entry was compacted or never seen, so its predecessors are unknown.
       if (known === undefined) return true;
       term = known.previousTerm;
       index -= 1;

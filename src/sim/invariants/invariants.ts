@@ -37,17 +37,17 @@ import { syncedFoundAgain } from './synced-found-again.ts';
 import { hardStateKept, ownVoteIsOnDisk, voteIsForCompleteLog, voteIsOnDisk } from './votes.ts';
 
 export interface Invariants extends SimObserver {
-  /** The first that broke, if one did. */
+  /** The first violation, if any. */
   readonly broken: Violation | undefined;
 }
 
 /**
- * Holds every invariant of `INVARIANTS` after every event of a simulated run, and ends the run at
- * the first that breaks. Each event costs what it changes, never a walk over logs.
+ * Creates an observer that checks all `INVARIANTS` after every event and ends the run at the first
+ * violation. The checks are incremental and never scan entire logs.
  *
- * @param parts.nodes - all that there are, running or not, members or not
- * @param parts.initial - what the cluster begins with; by default all of them
- * @param parts.logBytesMax - of a node's log in memory; by default there is no bound
+ * @param options.nodes - all nodes, including stopped nodes and non-members
+ * @param options.initial - the initial configuration; defaults to all nodes
+ * @param options.logBytesMax - the limit on a node's in-memory log; unbounded by default
  */
 export function makeInvariants(parts: {
   readonly sim: InvariantPorts;
@@ -64,7 +64,7 @@ export function makeInvariants(parts: {
     (node) => new NodeView(node, initial.voters.includes(node) ? initial : NO_CONFIGURATION),
   );
   const byNode = new Map(views.map((view) => [view.node, view]));
-  const of = (node: NodeId): NodeView => defined(byNode.get(node), () => 'one of the nodes');
+  const of = (node: NodeId): NodeView => defined(byNode.get(node), () => 'the node is in the cluster');
   const tree = new EntryTree();
   const committed = new Committed();
   const elections = makeElectionSafety(report);
@@ -149,7 +149,7 @@ export function makeInvariants(parts: {
       copied.started(report, life.node);
       syncedFoundAgain(report, view, restored);
       if (isSoleVoter(view)) {
-        // It leads before its term is on its disk. What a crash takes away then nobody has.
+        // A sole voter leads before its term is durable, so a crash may erase that term everywhere.
         tree.forget(view.node, restored.hardState.term);
         elections.forget(view.node, restored.hardState.term);
       }
@@ -218,7 +218,7 @@ function changeLog({ log }: NodeView, { type, base, configuration }: LogChange):
   else log.compact(base);
 }
 
-/** What a step gives to the write-ahead log. */
+/** Returns the records that a step passes to the WAL. */
 export function handedRecords({ hardState, logChange, entries }: Ready): WalRecords {
   if (logChange === undefined) return { hardState, entries };
   const { type, base, configuration } = logChange;

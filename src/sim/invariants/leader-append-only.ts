@@ -3,9 +3,9 @@ import type { NodeView } from './node-view.ts';
 import type { Report } from './report.ts';
 
 /**
- * A leader never overwrites or deletes entries of its own log, it only appends (Raft §5.3, Figure 3).
+ * Checks that a leader never overwrites or deletes its own entries (Raft §5.3, Figure 3).
  *
- * @param view - as it was before the step
+ * @param view - the state before the step
  */
 export function leaderAppendOnly(report: Report, view: NodeView, ready: Ready): void {
   if (view.role !== 'leader' || ready.role !== 'leader' || ready.term !== view.term) return;
@@ -14,8 +14,7 @@ export function leaderAppendOnly(report: Report, view: NodeView, ready: Ready): 
   const first = ready.entries[0];
   if (first !== undefined && first.index <= lastIndex) {
     const sentence =
-      `${node}, leader of term ${term} with a log up to index ${lastIndex}, ` +
-      `replaced it from index ${first.index} on`;
+      `${node}, leader of term ${term} with a log up to index ${lastIndex}, replaced its ` + `entries from index ${first.index}`;
     report('leader-append-only', [node], sentence);
   } else if (ready.lastIndex < lastIndex) {
     const sentence =

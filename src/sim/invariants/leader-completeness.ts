@@ -9,14 +9,14 @@ import type { Report } from './report.ts';
 interface Leadership {
   readonly node: NodeId;
   readonly term: number;
-  /** Where the leader's log ended when it was elected, its first own entry included. */
+  /** The end of the leader's log at its election, including its first own entry. */
   readonly last: LogPosition;
 }
 
 /**
- * What was committed in a term is in the log of every leader of a later term (Raft §5.4, Figure 3).
- * Asked when a leader is elected, when the leader of an older term commits something late, and of
- * whoever could be elected when a leader commits an entry of an older term (§5.4.2, Figure 8).
+ * Checks that an entry committed in one term is in the log of every later leader (Raft §5.4, Figure
+ * 3). The check runs at each election, when an older leader commits late, and for all electable
+ * nodes when a leader commits an older-term entry (§5.4.2, Figure 8).
  */
 export function makeLeaderCompleteness(
   report: Report,
@@ -24,10 +24,10 @@ export function makeLeaderCompleteness(
   views: readonly NodeView[],
 ): {
   elected(view: NodeView): void;
-  /** The view leads, and has committed up to its commit index. */
+  /** Called when a leader has advanced its commit index. */
   committed(view: NodeView): void;
 } {
-  /** By term, in the order in which they were seen. */
+  /** The leaders by term, in the order observed. */
   const leaderships = new Map<number, Leadership>();
   /** The last position that each term's leader committed. */
   const commits = new Map<number, LogPosition & { readonly node: NodeId }>();
@@ -62,9 +62,9 @@ export function makeLeaderCompleteness(
 }
 
 /**
- * Who lacks a committed entry must not be able to win an election any more: a majority must hold what
- * is newer than its log. For an entry of the leader's own term that follows from the majority that
- * holds it; one of an older term may be on a majority and lose all the same (Raft §5.4.2, Figure 8).
+ * Checks that no node which lacks a committed entry could still win an election. For an entry of
+ * the leader's own term, this follows from the majority that holds it. An older-term entry can be
+ * on a majority and still be overwritten (Raft §5.4.2, Figure 8).
  */
 function mustBeHeldByElectable(
   report: Report,
@@ -74,7 +74,7 @@ function mustBeHeldByElectable(
 ): void {
   for (const { node, disk, isForgetful } of views) {
     if (isForgetful || disk.holds(committed)) continue;
-    // It would stand by what its disk holds, its configuration included (§6).
+    // The node would campaign with the log and the configuration on its disk (§6).
     const { last, configuration } = disk;
     const voters = views
       .filter((voter) => !voter.isForgetful && wouldVoteFor(last, voter.disk.last))

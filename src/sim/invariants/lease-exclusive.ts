@@ -3,13 +3,12 @@ import type { NodeView } from './node-view.ts';
 import type { Report } from './report.ts';
 
 /**
- * While a leader holds its lease nobody else is elected (thesis §6.4.1): it knows of everything that
- * was acknowledged. Held at the step in which a lease serves a read; whether anybody has already written
- * what the read misses is chance.
+ * Checks that no other leader is elected while a lease is held (thesis §6.4.1). The check runs
+ * whenever a lease serves a read, whether or not that read happens to miss a write.
  */
 export function makeLeaseExclusive(report: Report): {
   elected(view: Pick<NodeView, 'node' | 'term'>): void;
-  /** What a step said; the view is as it is after it. */
+  /** Called with the output of a step and the view after it. */
   stepped(view: Pick<NodeView, 'node' | 'term' | 'role'>, ready: Ready): void;
 } {
   let electedTerm = 0;

@@ -9,7 +9,7 @@ import { logIndex, term } from '../../raft/core/types.ts';
 
 const long = (index: number): ReturnType<typeof entry> => entry(index, 1, 'x'.repeat(50));
 
-test('a log in memory that is longer than it may be breaks it, as soon as that is committed (§7)', () => {
+test('committed entries beyond the in-memory limit violate log-bounded (§7)', () => {
   const told = new ToldCluster(1, (parts) => makeInvariants({ ...parts, logBytesMax: 120 }));
   told
     .elect('n1', 1, [long(1)])
@@ -17,16 +17,16 @@ test('a log in memory that is longer than it may be breaks it, as soon as that i
     .sync('n1');
   expect(told.step('n1', { commit: 2 }).broken).toBeUndefined();
   expect(told.step('n1', { commit: 3 }).step('n1', {}).broken).toBe(
-    'log-bounded: n1 has 150 bytes of its log in memory, committed entries 1 to 3, but may have 120',
+    'log-bounded: n1 has 150 bytes of its log in memory, committed entries 1 to 3, but the limit is 120',
   );
 });
 
-test('where only entries are counted a log may have any length', () => {
+test('the log has no byte limit if snapshots are triggered by entry count only', () => {
   expect(logBytesMax({ threshold: 10, trailing: 10 })).toBe(Infinity);
   expect(logBytesMax(undefined)).toBe(Infinity);
 });
 
-test('a log knows how long it is, whatever is replaced and compacted', () => {
+test('a log view tracks its size across truncation, compaction and reset', () => {
   const view = new LogView();
   for (const one of logOf(1, 1, 1, 1)) view.put(one);
   expect(view.bytes).toBe(12);

@@ -3,22 +3,26 @@ import type { NodeView } from './node-view.ts';
 import type { Report } from './report.ts';
 
 /**
- * A log keeps so many times what its settings say: four times while a snapshot is sent, so that its receiver can
- * go on behind it, and what comes until the next one is taken.
+ * The allowed multiple of the configured log size: four times while a snapshot is sent, so that the
+ * receiver can continue after it, plus the growth until the next snapshot.
  */
 const KEPT = 6;
-/** What comes while a snapshot is written. */
+/** The allowance for entries that arrive while a snapshot is written. */
 const ALLOWED_BYTES = 1024 * 1024;
 
-/** How much of its log a node may have in memory; Infinity where only entries are counted. */
+/**
+ * Returns the limit on a node's in-memory log, or Infinity if the settings limit only the entry
+ * count.
+ */
 export function logBytesMax(settings: SnapshotSettings | undefined): number {
   const { thresholdBytes = Infinity, trailingBytes = Infinity } = settings ?? {};
   return KEPT * (thresholdBytes + trailingBytes) + ALLOWED_BYTES;
 }
 
 /**
- * A log is compacted before it takes all memory, however long its entries are (Raft §7). What is not committed
- * does not count: it cannot go, and its clients wait for it.
+ * Checks that a log is compacted before it exhausts memory, however large its entries are (Raft
+ * §7). Uncommitted entries do not count, since they cannot be compacted and their clients are
+ * waiting.
  */
 export function logBounded(
   report: Report,
@@ -29,7 +33,6 @@ export function logBounded(
   const bytes = log.bytesUpTo(commitIndex);
   if (bytes <= bytesMax) return;
   const sentence =
-    `${node} has ${bytes} bytes of its log in memory, committed entries ${log.base.index + 1} to ` +
-    `${commitIndex}, but may have ${bytesMax}`;
+    `${node} has ${bytes} bytes of its log in memory, committed entries ${log.base.index + 1} ` + `to ${commitIndex}, but the limit is ${bytesMax}`;
   report('log-bounded', [node], sentence);
 }

@@ -6,11 +6,11 @@ import type { NodeView } from './node-view.ts';
 import type { Report } from './report.ts';
 
 /**
- * Where two logs hold an entry of the same index and term, they are equal up to it (Raft §5.3,
- * Figure 3): by induction, as long as each appended entry has the content and the predecessor that
- * everybody else's entry of that index and term has. So only what is appended is looked at.
+ * Checks that two logs with an entry of the same index and term are equal up to that entry (Raft
+ * §5.3, Figure 3). By induction, it suffices to compare the content and predecessor of each
+ * appended entry.
  *
- * @param view - its log is brought up to date
+ * @param view - its log is updated with the entries
  */
 export function logMatching(
   report: Report,
@@ -32,7 +32,7 @@ export function logMatching(
   }
 }
 
-/** The same of a log that a node found on its disk. */
+/** Checks log matching for a log that a node recovered from disk. */
 export function restoredLogMatching(
   report: Report,
   tree: EntryTree,
@@ -57,11 +57,10 @@ function agrees(
   const nodes = node === known.node ? [node] : [known.node, node];
   if (previousTerm !== known.previousTerm) {
     const sentence =
-      `${node} holds ${named(entry)} behind an entry of term ${previousTerm}, ` +
-      `${known.node} behind one of term ${known.previousTerm}`;
+      `${named(entry)} follows an entry of term ${previousTerm} at ${node}, but one of term ` + `${known.previousTerm} at ${known.node}`;
     report('log-matching', nodes, sentence);
   } else if (!isSameEntry(entry, known.entry)) {
-    const sentence = `${named(entry)} has another content at ${node} than at ${known.node}`;
+    const sentence = `${named(entry)} has different content at ${node} and at ${known.node}`;
     report('log-matching', nodes, sentence);
   }
 }

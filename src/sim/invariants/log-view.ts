@@ -4,22 +4,25 @@ import { type Configuration, NO_CONFIGURATION } from '../../raft/core/configurat
 import { decodeConfiguration } from '../../raft/core/configuration-codec.ts';
 import { type Entry, type LogPosition, type Term } from '../../raft/core/types.ts';
 
-/** A configuration, and where it begins to count. */
+/** A configuration and the index at which it takes effect. */
 export interface ConfigurationAt {
   readonly index: number;
   readonly configuration: Configuration;
 }
 
-/** A log as an observer knows it: a mirror of what somebody has in memory or on a disk. */
+/** An observer's mirror of a node's log, either in memory or on disk. */
 export class LogView {
   #base: LogPosition = LOG_START;
-  /** The entry of index `base.index + 1` first. */
+  /** The entries, starting at index `base.index + 1`. */
   #entries: Entry[] = [];
   #bytes = 0;
-  /** Ascending; the first is in force at the base. Kept apart from what the core keeps. */
+  /**
+   * The configurations by ascending index, starting with the one at the base. They are tracked
+   * independently of the Raft core.
+   */
   #configurations: ConfigurationAt[];
 
-  /** @param first - in force before the first entry */
+  /** @param first - the configuration before the first entry */
   constructor(first: Configuration = NO_CONFIGURATION) {
     this.#configurations = [{ index: 0, configuration: first }];
   }
@@ -37,12 +40,12 @@ export class LogView {
     return this.#entries.at(-1) ?? this.#base;
   }
 
-  /** Of the data of its entries. */
+  /** The total size of the entries' data. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** Of those up to this index; looks at each. */
+  /** Returns the data size of the entries up to `index`, in linear time. */
   bytesUpTo(index: number): number {
     return bytesOf(this.#entries.slice(0, Math.max(0, index - this.#base.index)));
   }
@@ -51,29 +54,32 @@ export class LogView {
     return this.#entries[index - this.#base.index - 1];
   }
 
-  /** Undefined where this log holds nothing, nor knows what it held. */
+  /** Returns the term at `index`, or undefined if the entry is missing or compacted. */
   termAt(index: number): Term | undefined {
     return index === this.#base.index ? this.#base.term : this.at(index)?.term;
   }
 
-  /** @param position - a committed one: what lies before the base is in a snapshot, whose entries all are */
+  /**
+   * @param position - must be committed, since positions before the base are assumed to be in a
+   *   snapshot
+   */
   holds(position: LogPosition): boolean {
     if (position.index < this.#base.index) return true;
     return this.termAt(position.index) === position.term;
   }
 
-  /** In force behind the last entry (§6). */
+  /** The configuration after the last entry (§6). */
   get configuration(): Configuration {
     return this.configurationAt(Infinity).configuration;
   }
 
-  /** In force behind the entry of this index: the last one up to there. */
+  /** Returns the last configuration at or before `index`. */
   configurationAt(index: number): ConfigurationAt {
     const found = this.#configurations.findLast((one) => one.index <= index);
-    return defined(found ?? this.#configurations[0], 'there is always one');
+    return defined(found ?? this.#configurations[0], 'a log always has a configuration');
   }
 
-  /** @param configuration - in force at the base */
+  /** @param configuration - the configuration at the base */
   reset(base: LogPosition, entries: readonly Entry[], configuration: Configuration): void {
     this.#base = base;
     this.#entries = [];
@@ -82,7 +88,7 @@ export class LogView {
     for (const entry of entries) this.put(entry);
   }
 
-  /** The log begins behind this position from now on. */
+  /** Discards the entries up to and including `base`. */
   compact(base: LogPosition): void {
     if (base.index <= this.#base.index) return;
     const { configuration } = this.configurationAt(base.index);
@@ -97,14 +103,14 @@ export class LogView {
   }
 
   /**
-   * Puts an entry at its index; what was there and behind it is gone.
+   * Stores an entry at its index, truncating the log from there.
    *
-   * @returns false when entries before it are missing; nothing is changed then
+   * @returns false, without changing anything, if that would leave a gap
    */
   put(entry: Entry): boolean {
     const at = entry.index - this.#base.index - 1;
     if (at > this.#entries.length) return false;
-    // What lies before the base is in a snapshot.
+    // Entries before the base are in a snapshot.
     if (at < 0) return true;
     if (at < this.#entries.length) {
       this.#bytes -= bytesOf(this.#entries.slice(at));
@@ -134,7 +140,7 @@ function bytesOf(entries: readonly Entry[]): number {
   return entries.reduce((sum, { data }) => sum + data.length, 0);
 }
 
-/** `entry 7 of term 3`. */
+/** Formats a position as `entry 7 of term 3`. */
 export function named({ index, term }: LogPosition): string {
   return `entry ${index} of term ${term}`;
 }

@@ -3,9 +3,8 @@ import { DiskError } from '../disk/disk.ts';
 import type { Report } from './report.ts';
 
 /**
- * A node stops by itself only where its disk failed it (a file that it asks for and that was never there
- * is no failure of the disk's), and refuses to start only on a disk that was
- * damaged: anything else is an assertion of its own, or a bug.
+ * Checks that a node exits only on a disk error and refuses to start only on a damaged disk. Any
+ * other stop is a bug. ENOENT does not count as a disk error.
  */
 export function nodeFailed(
   report: Report,
@@ -18,9 +17,9 @@ export function nodeFailed(
   const said = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
   if (stop.type === 'refused') {
     if (disk.isDamaged) return;
-    const sentence = `${node} refused to start on a disk that nobody damaged (life ${number}): ${said}`;
+    const sentence = `${node} refused to start although no fault damaged its disk (incarnation ${number}): ${said}`;
     report('node-failed', [node], sentence);
   } else if (!(error instanceof DiskError) || error.code === 'ENOENT') {
-    report('node-failed', [node], `${node} stopped by itself in its life ${number}: ${said}`);
+    report('node-failed', [node], `${node} exited unexpectedly in incarnation ${number}: ${said}`);
   }
 }

@@ -5,16 +5,16 @@ import type { Configuration } from '../../raft/core/configuration.ts';
 import { DiskView } from './disk-view.ts';
 import { LogView } from './log-view.ts';
 
-/** What an observer knows of one node: of the life that it leads now, and of its disk. */
+/** An observer's model of one node: its current incarnation and its disk. */
 export class NodeView {
   readonly node: NodeId;
   disk: DiskView;
   /**
-   * What it had before its directory was lost, until a leader has brought it up to date: so long nobody may
-   * be elected with its vote, and what it held and voted still counts.
+   * The disks that the node lost. Their entries and votes still count until a leader has brought
+   * the node up to date, because it cannot vote until then.
    */
   #lost: readonly DiskView[] = [];
-  /** As the core has it in memory. */
+  /** The log as the Raft core holds it in memory. */
   readonly log: LogView;
   life = 0;
   role: Role = 'follower';
@@ -24,7 +24,7 @@ export class NodeView {
 
   readonly #first: Configuration;
 
-  /** @param first - the configuration that it begins with, when its disk is empty */
+  /** @param first - the initial configuration, used when the disk is empty */
   constructor(node: NodeId, first: Configuration) {
     this.node = node;
     this.#first = first;
@@ -32,7 +32,7 @@ export class NodeView {
     this.log = new LogView(first);
   }
 
-  /** Its directory is gone. */
+  /** Records that the node lost its directory. */
   forget(): void {
     this.#lost = [...this.#lost, this.disk];
     this.disk = new DiskView(this.#first);
@@ -42,7 +42,9 @@ export class NodeView {
     return this.#lost.length > 0;
   }
 
-  /** @returns true when it votes like all others from now on, and so counts with what its disk holds */
+  /**
+   * Drops the lost disks once the node may vote again. Returns whether that happened in this call.
+   */
   remembers(): boolean {
     if (!this.isForgetful || !this.disk.isSettled) return false;
     this.#lost = [];
@@ -54,7 +56,7 @@ export class NodeView {
     return this.disk.holds(position) || this.#lost.some((disk) => disk.holds(position));
   }
 
-  /** A voter that has gone on to a later term may have given its vote. */
+  /** A voter that has moved to a later term may have granted the vote earlier. */
   mayHaveVotedFor(candidate: NodeId, term: number): boolean {
     return [this.disk, ...this.#lost].some(
       ({ hard }) => hard.term > term || (hard.term === term && hard.votedFor === candidate),

@@ -6,7 +6,7 @@ import { makeInvariantsUntilLoss } from './until-loss.ts';
 test.each([
   ['always', undefined],
   ['interval', makeInvariantsUntilLoss],
-])('with fsync=%s a node refuses a copied directory, and does not start on it', (_, make) => {
+])('with fsync=%s, starting on a copied directory violates own-directory, but refusing it does not', (_, make) => {
   const told = new ToldCluster(3, make).stop('n2');
   told.observer.happened({ kind: 'directory-copied', node: nodeId('n2') });
   told.stop('n2', { type: 'refused', error: new Error('it belongs to n1') });

@@ -2,7 +2,7 @@ import type { NodeId } from '../../raft/core/types.ts';
 import type { Happening } from '../observer.ts';
 import type { Report } from './report.ts';
 
-/** Who has a copy of another node's directory. */
+/** Tracks the nodes that currently have a copy of another node's directory. */
 export class CopiedDirectories {
   readonly #nodes = new Set<NodeId>();
 
@@ -16,7 +16,7 @@ export class CopiedDirectories {
     return this.#nodes.has(node);
   }
 
-  /** A node takes part: its directory must be its own (Raft, Figure 2: persistent state). */
+  /** Checks that a starting node is on its own directory (Raft, Figure 2: persistent state). */
   started(report: Report, node: NodeId): void {
     if (!this.#nodes.has(node)) return;
     report('own-directory', [node], `${node} started on a copy of another node's directory`);

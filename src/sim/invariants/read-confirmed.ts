@@ -4,31 +4,34 @@ import type { NodeView } from './node-view.ts';
 import type { Report } from './report.ts';
 
 /**
- * A leader confirms a linearizable read only when a majority, itself included, has heard it in its term
- * after the read had come (thesis §6.4): a leader that was deposed meanwhile could not know what was
- * written since. Whatever such a majority answers was sent after the read came, and so received after;
- * where it was not, the read may still have been right by luck. For a follower's reads it is the question
- * that must have left before: they came before it. Reads by a lease wait for nobody: `lease-exclusive`
- * is about them.
+ * Checks that a leader confirms a linearizable read only after a majority, including itself, has
+ * heard from it in its term since the read arrived (thesis §6.4). Otherwise a deposed leader could
+ * miss newer writes, and a correct result would be luck. For follower reads, the reference point is
+ * when the read index request was sent, which must be after the read arrived. Lease reads are
+ * covered by `lease-exclusive`.
  */
 export function makeReadConfirmed(
   report: Report,
   views: readonly NodeView[],
 ): {
-  /** What a step is given. */
+  /** Called with the inputs of a step. */
   received(view: NodeView, inputs: readonly Input[]): void;
-  /** What it said; the view is as it is after the step. */
+  /** Called with the output of a step and the view after it. */
   stepped(view: NodeView, ready: Ready): void;
   stopped(node: NodeId): void;
 } {
-  /** Counts steps: which came first. */
+  /** A logical clock that counts the steps of all nodes. */
   let steps = 0;
-  /** When each node heard the leader of each term last. A term has one leader (§5.2). */
+  /**
+   * The step in which each node last heard from each term's leader. A term has one leader (§5.2).
+   */
   const heard = new Map(views.map(({ node }) => [node, new Map<number, number>()]));
-  /** When each node's reads came, and its questions to its leader left. */
+  /** The steps in which each node received its reads and sent its read index requests. */
   const came = new Map(views.map(({ node }) => [node, new Map<RequestId, number>()]));
   const asked = new Map(views.map(({ node }) => [node, new Map<number, number>()]));
-  /** The newest question of which the step was given the answer: when it left. */
+  /**
+   * The step that sent the newest read index request whose response is among the current inputs.
+   */
   let answeredAt = 0;
   const mustBeHeard = (
     { node, term, log }: NodeView,
@@ -43,8 +46,7 @@ export function makeReadConfirmed(
     const names = all.filter(hasHeard).join(', ');
     const of = where.reader === node ? '' : ` of ${where.reader}`;
     const sentence =
-      `${node} confirmed a linearizable read${of} as leader of term ${term}, ` +
-      `of which, since it came, only ${names}, of ${all.length}, have heard`;
+      `${node} confirmed a linearizable read${of} as leader of term ${term}, but only ` + `${names} (of ${all.length} voters) heard from it after the read arrived`;
     report('read-confirmed', [node], sentence);
   };
   const leaderStepped = (view: NodeView, { reads, messages }: Ready): void => {
@@ -55,14 +57,15 @@ export function makeReadConfirmed(
     for (const { to, message } of messages) {
       if (message.type !== 'read-index-response' || message.lease) continue;
       const since = message.readIndex === undefined ? undefined : asked.get(to)?.get(message.ask);
-      // Of a question of an earlier life nobody remembers when it left, and nobody takes the answer.
+      // A request from an earlier incarnation has no recorded send time, and its response is
+      // ignored.
       if (since !== undefined) mustBeHeard(view, since, { reader: to });
     }
   };
   const followerStepped = ({ node }: NodeView, { reads, messages }: Ready): void => {
     for (const { id } of reads) {
       if ((came.get(node)?.get(id) ?? Infinity) <= answeredAt) continue;
-      const sentence = `${node} took for a read the answer to a question that had left before it came`;
+      const sentence = `${node} served a read with a read index that it had requested before the read arrived`;
       report('read-confirmed', [node], sentence);
     }
     for (const { message } of messages) {
@@ -81,7 +84,8 @@ export function makeReadConfirmed(
           answeredAt = Math.max(answeredAt, asked.get(node)?.get(message.ask) ?? 0);
         }
         if (message.type !== 'append-entries') continue;
-        // Whatever comes in the same step: it was heard, and may be answered.
+        // The append counts as heard regardless of the step's other inputs, since the node may
+        // respond to it.
         if (message.term >= term) heard.get(node)?.set(message.term, steps);
       }
     },

@@ -3,7 +3,7 @@ import type { Answer, Request, ServedBy } from '../../raft/driver/requests.ts';
 import type { NodeView } from './node-view.ts';
 import type { Report } from './report.ts';
 
-/** What a linearizable read must reflect, as it was when the read came; or what else was asked. */
+/** A pending request. For a linearizable read, it records what the read must reflect. */
 type Asked = 'command' | 'something else' | LinearizableRead;
 
 interface LinearizableRead {
@@ -14,23 +14,23 @@ interface LinearizableRead {
 }
 
 /**
- * A linearizable read reflects everything that clients were told of before the read reached its
- * first node (Raft §8, thesis §6.4). By index: it holds also where the read asks for another key than
- * anybody wrote, and clients could not tell.
+ * Checks that a linearizable read reflects everything acknowledged to clients before the read
+ * reached its first node (Raft §8, thesis §6.4). It compares indexes, so it also catches stale
+ * reads of unrelated keys, which clients could not detect.
  *
- * Both instants are the nodes': an answer that has left its node was committed before, and a read
- * that reaches a node later is confirmed by a round that begins later still. So it never cries wolf,
- * though a client that waits for an answer on the way could not know yet.
+ * Both times are taken at the nodes. A response that has left its node was committed earlier, and a
+ * read that arrives later is confirmed by a still later round. There are thus no false positives,
+ * even if the response is still in flight.
  *
- * Nor may a leader serve it in a term that was over before it came: a quorum had voted in a later one,
- * so no round can confirm it, and it cannot know what was acknowledged since.
+ * A leader must also not serve a read in a term that ended before the read arrived: a quorum has
+ * voted in a later term, so no round can confirm the read.
  */
 export function makeReadReflectsAcknowledged(report: Report): {
   elected(view: Pick<NodeView, 'node' | 'term'>): void;
   submitted(node: NodeId, request: number, what: Request): void;
-  /** @returns the index that a client was told of; 0 when it was told of none */
+  /** Returns the index that the response reveals to the client, or 0 if none. */
   answered(node: NodeId, request: number, answer: Answer): number;
-  /** Its clients hear of nothing any more. */
+  /** Discards the pending requests of a stopped node. */
   stopped(node: NodeId): void;
 } {
   let [toldIndex, electedTerm] = [0, 0];
@@ -85,9 +85,7 @@ function mustReflect(
   const nodes = node === servedBy ? [node] : [servedBy, node];
   if (appliedIndex < toldIndex) {
     const sentence =
-      `a linearizable read at ${node} was served by ${servedBy} in term ${term} ` +
-      `from a state up to index ${appliedIndex}, though ${toldBy} had told a client ` +
-      `of index ${toldIndex} before the read began`;
+      `a linearizable read at ${node} was served by ${servedBy} in term ${term} from a state ` + `up to index ${appliedIndex}, though ${toldBy} had acknowledged index ${toldIndex} ` + 'before the read began';
     report('read-reflects-acknowledged', nodes, sentence);
   } else if (term < electedTerm) {
     const sentence =
