@@ -29,7 +29,7 @@ export function injectAbsurdTermFault(
   if (victim === undefined || others.length === 0) return;
   const message = random.pick(refusals(term(random.pick(TERMS))));
   const from = nodeId(random.pick(others));
-  cluster.network.isHonest = false;
+  cluster.network.hasInvalidMessages = true;
   cluster.node(victim).receive(from, encodePeerMessage({ type: 'raft', message }));
 }
 

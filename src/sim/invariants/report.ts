@@ -35,7 +35,10 @@ export type InvariantName =
   | 'own-directory'
   | 'node-failed';
 
-/** Every invariant that is held after every event of a simulated run: where it stands, and what it says. */
+/**
+ * The invariants that are checked after every event of a simulated run, with their source and
+ * description.
+ */
 export const INVARIANTS: Readonly<
   Record<InvariantName, { readonly section: string; readonly says: string }>
 > = {
@@ -49,11 +52,11 @@ export const INVARIANTS: Readonly<
   },
   'log-matching': {
     section: 'Raft §5.3, Figure 3',
-    says: 'where two logs hold an entry of the same index and term, they are equal up to it',
+    says: 'two logs with an entry of the same index and term are equal up to that entry',
   },
   'leader-completeness': {
     section: 'Raft §5.4, Figure 3',
-    says: 'what was committed in a term is in the log of every leader of a later term',
+    says: 'a committed entry is in the log of every leader of a later term',
   },
   'state-machine-safety': {
     section: 'Raft §5.4.3, Figure 3',
@@ -61,31 +64,31 @@ export const INVARIANTS: Readonly<
   },
   'committed-by-leader': {
     section: 'Raft §5.3, Figure 2 (AppendEntries)',
-    says: 'a follower commits only what a leader has committed before',
+    says: 'a follower commits only entries that a leader has committed',
   },
   'acknowledgement-on-disk': {
     section: 'Raft §5.3, Figure 2 (persistent state)',
-    says: 'what a follower acknowledges is on its disk, as the leader has it',
+    says: "an entry that a follower acknowledges is on its disk and matches the leader's",
   },
   'acknowledged-on-majority-of-disks': {
     section: 'Raft §5.3, §8, Figure 2 (persistent state)',
-    says: 'what is committed, and so acknowledged, is on the disks of a majority, and stays there',
+    says: 'a committed entry is on the disks of a majority and stays there',
   },
   'applied-never-back': {
     section: 'Raft Figure 2 (lastApplied)',
-    says: 'between two starts a node applies committed entries only, in order and each once',
+    says: 'between restarts a node applies only committed entries, in order and once each',
   },
   'commit-never-back': {
     section: 'Raft Figure 2 (commitIndex)',
-    says: 'between two starts of a node its commit index never goes back',
+    says: "a node's commit index never decreases between restarts",
   },
   'disk-term-never-back': {
     section: 'Raft §5.1, Figure 2 (currentTerm)',
-    says: 'the term on a disk never goes back, not even after a restart',
+    says: "a node's durable term never decreases, even across restarts",
   },
   'vote-kept': {
     section: 'Raft §5.2, Figure 2 (votedFor)',
-    says: 'a vote is on the disk before anybody hears of it, and a restart does not change it',
+    says: 'a vote is durable before it is sent, and a restart does not change it',
   },
   'vote-for-complete-log': {
     section: 'Raft §5.4.1',
@@ -93,31 +96,31 @@ export const INVARIANTS: Readonly<
   },
   'synced-found-again': {
     section: 'Raft §5.1, Figure 2 (persistent state)',
-    says: 'a node that starts finds all that was synced on its disk',
+    says: 'a restarted node recovers everything that was synced to its disk',
   },
   'read-confirmed': {
     section: 'Raft §8, thesis §6.4',
-    says: 'a linearizable read is served only after a majority has confirmed the leader since the read came',
+    says: 'a linearizable read is served only after a majority has confirmed the leader since the read arrived',
   },
   'read-reflects-acknowledged': {
     section: 'Raft §8, thesis §6.4',
-    says: 'a linearizable read reflects all that clients were told before it reached a node',
+    says: 'a linearizable read reflects everything that was acknowledged before it reached a node',
   },
   'applied-alike': {
     section: 'Raft §2 (replicated state machines)',
-    says: 'an entry has the same effect, and the same answer, on every node',
+    says: 'an entry has the same effect and result on every node',
   },
   'session-once': {
     section: 'thesis §6.3',
-    says: 'a numbered change of a session takes effect at most once, and every retry gets the first answer',
+    says: "a session's write takes effect at most once, and every retry gets the first response",
   },
   'lock-fenced': {
     section: 'Chubby (Burrows 2006) §2.4',
-    says: 'a lock is granted to nobody while it is held, and each time with a greater token',
+    says: 'a lock is never granted while it is held, and each grant has a greater token',
   },
   'one-change-at-a-time': {
     section: 'Raft §6, Figure 11; thesis §4.1',
-    says: 'any majority of one configuration overlaps any majority of the next, and each follows a committed one',
+    says: 'the majorities of consecutive configurations overlap, and a change starts from a committed one',
   },
   'elected-by-quorum': {
     section: 'Raft §5.2, §6',
@@ -129,58 +132,61 @@ export const INVARIANTS: Readonly<
   },
   'confirmed-change-was-made': {
     section: 'Raft §6',
-    says: 'a change of members is confirmed only when exactly those voters were committed since it was asked for',
+    says: 'a membership change is confirmed only if exactly those voters were committed after the request',
   },
   'snapshot-of-committed': {
     section: 'Raft §7',
-    says: 'a snapshot holds committed entries, all up to its last one and nothing else',
+    says: 'a snapshot covers exactly the committed entries up to its last index',
   },
   'snapshot-found-again': {
     section: 'Raft §7',
-    says: 'a node starts from the newest snapshot on its disk, unless that was damaged',
+    says: 'a node starts from the newest undamaged snapshot on its disk',
   },
   'snapshot-is-the-state': {
     section: 'Raft §7, §5.4.3',
-    says: 'a snapshot holds the same state as applying the log gives',
+    says: 'a snapshot holds the same state as applying the log',
   },
   'sent-snapshot-is-whole': {
     section: 'Raft §7',
-    says: 'a follower finds a snapshot damaged only where a disk was damaged, whoever sent which part of it',
+    says: 'a follower receives a damaged snapshot only if a disk was damaged, even if the sender changes',
   },
   'compacted-behind-snapshot': {
     section: 'Raft §7',
-    says: 'entries leave a log only when a snapshot that holds them is on the disk',
+    says: 'entries are compacted only after a snapshot that covers them is durable',
   },
   'log-bounded': {
     section: 'Raft §7',
-    says: 'a log in memory stays within a few times what `raft.snapshot…Bytes` allow, whatever clients write',
+    says: 'the in-memory log stays within a small multiple of `raft.snapshot…Bytes` under any load',
   },
   'own-directory': {
     section: 'Raft Figure 2 (persistent state)',
-    says: "no node starts on a copy of another one's directory",
+    says: "no node starts on a copy of another node's directory",
   },
   'lease-exclusive': {
     section: 'thesis §6.4.1',
-    says: 'nobody serves a read by lease after another leader was elected in a later term',
+    says: 'no leader serves a lease read after another leader was elected in a later term',
   },
   'node-failed': {
     section: "the node's own assertions",
-    says: 'a node stops by itself only where its disk failed or was damaged',
+    says: 'a node exits only if its disk failed or was damaged',
   },
 };
 
-/** Tells of an invariant that broke: who is concerned, and a whole sentence about what was seen. */
+/** Reports a violated invariant with the nodes involved and an explanation. */
 export type Report = (invariant: InvariantName, nodes: readonly NodeId[], sentence: string) => void;
 
-/** What invariants need of a simulation. */
+/** The simulation services that invariants use. */
 export interface InvariantPorts {
-  /** Nanoseconds of simulated time. */
+  /** Returns the simulated time in nanoseconds. */
   now(): number;
-  /** Ends the run at this event. */
+  /** Ends the run after the current event. */
   fail(error: Error): void;
 }
 
-/** Ends the run at the first report; the others of the same event follow from it. */
+/**
+ * Creates a reporter that ends the run at the first violation and ignores later ones, which are its
+ * consequences.
+ */
 export function makeReport(
   stage: InvariantPorts,
   onBroken: (violation: Violation) => void,

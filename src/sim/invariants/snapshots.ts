@@ -13,34 +13,35 @@ import { named } from './log-view.ts';
 import type { NodeView } from './node-view.ts';
 import type { Report } from './report.ts';
 
-/** Whether what a disk holds was damaged: this node's, or anybody's. */
+/** Whether a fault damaged this node's disk, and whether one damaged any disk. */
 interface DamagedDisks {
   readonly isDamaged: boolean;
   readonly isAnyDamaged: boolean;
 }
 
 /**
- * What Raft §7 asks of snapshots: each holds committed entries only, and the state that applying them
- * gives; a log lets go only of what a durable one holds; and a node that starts begins with the newest.
+ * Checks the snapshot rules of Raft §7: a snapshot covers only committed entries and holds the
+ * state that they produce, a log is compacted only up to a durable snapshot, and a node starts from
+ * its newest snapshot.
  */
 export function makeSnapshotSafety(
   report: Report,
   committed: Committed,
   initial: Configuration,
 ): {
-  /** So much of a file is durable under its name. */
+  /** Called when the first `bytes` of a file are durable under its name. */
   synced(view: NodeView, file: string, bytes: number, atNs: number): void;
   written(view: NodeView, records: readonly WalRecords[]): void;
   happened(view: NodeView, event: SnapshotEvent, disks: DamagedDisks): void;
-  /** The core said that this snapshot takes the place of its log. */
+  /** Called when the core replaces its log with a received snapshot. */
   installed(view: NodeView, last: LogPosition, configuration: Configuration | undefined): void;
 } {
-  /** What the state is at an index, by whoever was there first. */
+  /** The digest of the state at each index, from the first node that reported it. */
   const states = new Map<number, { readonly node: NodeId; readonly digest: string }>();
   const mustBeCommitted = ({ node }: NodeView, last: LogPosition, does: string): void => {
     const known = committed.at(last.index);
     if (last.index === 0 || known?.term === last.term) return;
-    const there = known === undefined ? 'nobody has committed any entry' : named(known);
+    const there = known === undefined ? 'no entry' : named(known);
     const sentence = `${node} ${does} a snapshot up to ${named(last)}, where ${there} is committed`;
     report('snapshot-of-committed', [node], sentence);
   };
@@ -66,8 +67,7 @@ export function makeSnapshotSafety(
         const held = disk.snapshot?.index ?? 0;
         if (base === undefined || base.index <= held) continue;
         const sentence =
-          `${node} lets its log begin behind ${named(base)}, ` +
-          `but on its disk is ${held === 0 ? 'no snapshot' : `a snapshot up to ${held} only`}`;
+          `${node} compacts its log up to ${named(base)}, but its disk has ` + `${held === 0 ? 'no snapshot' : `a snapshot up to ${held} only`}`;
         report('compacted-behind-snapshot', [node], sentence);
       }
     },
@@ -78,21 +78,21 @@ export function makeSnapshotSafety(
           const { last, machine } = event;
           if (last !== undefined) {
             mustBeTheState(view, last, machine);
-            // A power failure may have left a name of which no sync was told: it is there for good.
+            // A snapshot that survived a power failure is durable, even if no sync was reported for
+            // its name.
             if (view.disk.isCacheLost && view.disk.snapshotSynced(snapshotName(last), last, 1)) {
-              mustBeCommitted(view, last, 'begins with');
+              mustBeCommitted(view, last, 'starts from');
             }
           }
           if (newest === undefined || isDamaged || (last?.index ?? 0) >= newest.index) return;
-          const found = last === undefined ? 'none' : `one up to ${named(last)}`;
-          const sentence = `${view.node} began with ${found} of its snapshots, but has one up to ${named(newest)}`;
+          const found = last === undefined ? 'no snapshot' : `a snapshot up to ${named(last)}`;
+          const sentence = `${view.node} started from ${found}, but its disk has one up to ${named(newest)}`;
           return report('snapshot-found-again', [view.node], sentence);
         }
         case 'damaged': {
           if (isAnyDamaged) return;
           const sentence =
-            `${view.node} found the snapshot up to ${named(event.last)} damaged that it was sent, ` +
-            `though no disk was (${event.why})`;
+            `${view.node} received a damaged snapshot up to ${named(event.last)}, though no ` + `disk was damaged (${event.why})`;
           return report('sent-snapshot-is-whole', [view.node], sentence);
         }
         case 'begun':
@@ -110,13 +110,12 @@ export function makeSnapshotSafety(
     },
     installed(view, last, configuration) {
       mustBeCommitted(view, last, 'installs');
-      // openraft#1808: a membership that is older than the snapshot makes another quorum.
+      // A snapshot with an outdated membership yields a different quorum (openraft#1808).
       const inForce = configurationAt(committed, last.index, initial);
       if (configuration !== undefined && hasSameMembers(configuration, inForce)) return;
       const names = configuration === undefined ? 'no members' : members(configuration).join(' ');
       const sentence =
-        `${view.node} installs a snapshot up to ${named(last)} with ${names}, ` +
-        `where ${members(inForce).join(' ')} are in force`;
+        `${view.node} installs a snapshot up to ${named(last)} with ${names}, but the members ` + `at that index are ${members(inForce).join(' ')}`;
       report('snapshot-is-the-state', [view.node], sentence);
     },
   };
@@ -134,13 +133,13 @@ function configurationAt(
   return initial;
 }
 
-/** The bytes of a state depend on nothing else. */
+/** Equal states serialize to equal bytes, so a checksum identifies the state. */
 function digestOf(machine: StateMachine): string {
   using frozen = machine.freeze();
   let [checksum, bytes] = [0, 0];
   for (;;) {
     const piece = frozen.next(65_536);
-    if (piece === undefined) return `${bytes} bytes of checksum ${checksum.toString(16)}`;
+    if (piece === undefined) return `${bytes} bytes with checksum ${checksum.toString(16)}`;
     bytes += piece.length;
     checksum = (Math.imul(checksum, 31) + crc32c(piece)) >>> 0;
   }

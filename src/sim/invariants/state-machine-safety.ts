@@ -5,10 +5,10 @@ import type { NodeView } from './node-view.ts';
 import type { Report } from './report.ts';
 
 /**
- * Nobody commits another entry at an index than anybody before (Raft §5.4.3, Figure 3). Nor, unless it
- * leads, what nobody has committed before: leaders decide, the others hear of it (§5.3).
+ * Checks that all nodes commit the same entry at each index (Raft §5.4.3, Figure 3), and that only
+ * a leader is the first to commit an entry (§5.3).
  *
- * @param from - up to here the node had committed before
+ * @param from - the node's previous commit index
  */
 export function committedSafety(
   report: Report,
@@ -42,8 +42,9 @@ export function committedSafety(
 }
 
 /**
- * A node applies what its log holds at the index, and what everybody commits there (§5.4.3); within
- * a life in the order of the log, each entry once, and none before it is committed.
+ * Checks that a node applies the entry that its log holds and that all nodes commit (§5.4.3).
+ * Within an incarnation, it must apply entries in order, once each, and only after they are
+ * committed.
  */
 export function appliedSafety(
   report: Report,
@@ -54,17 +55,16 @@ export function appliedSafety(
   const { node, log, applied, commitIndex } = view;
   view.applied = entry.index;
   if (entry.index !== applied + 1) {
-    const order = entry.index <= applied ? 'again or too late' : 'and left out what is between';
+    const order = entry.index <= applied ? 'repeated or out of order' : 'skipping the entries in between';
     const sentence = `${node} applied ${named(entry)} after index ${applied}, ${order}`;
     report('applied-never-back', [node], sentence);
   } else if (entry.index > commitIndex) {
-    const sentence = `${node} applied ${named(entry)}, but has committed up to ${commitIndex} only`;
+    const sentence = `${node} applied ${named(entry)}, but its commit index is ${commitIndex}`;
     report('applied-never-back', [node], sentence);
   } else if (log.at(entry.index) !== entry) {
     const there = log.termAt(entry.index);
     const sentence =
-      `${node} applied ${named(entry)}, which is not what it holds there ` +
-      `(${there === undefined ? 'nothing' : `an entry of term ${there}`})`;
+      `${node} applied ${named(entry)}, but its log has ` + `${there === undefined ? 'nothing' : `an entry of term ${there}`} at that index`;
     report('state-machine-safety', [node], sentence);
   } else {
     const before = committed.at(entry.index);

@@ -11,7 +11,7 @@ const [n1, n2] = [nodeId('n1'), nodeId('n2')];
 const PUT: Command = { type: 'put', key: 'k', value: 'v' };
 const acquire = (ttlMs: number): Command => ({ type: 'acquire', key: 'k', owner: '', ttlMs });
 
-/** What nodes apply and answer, told by hand; what broke, by name. */
+/** Feeds scripted applies and responses to the invariants and collects the violated ones. */
 class Told {
   readonly broken: string[] = [];
   readonly invariants = makeStateMachineInvariants((invariant) => this.broken.push(invariant));
@@ -55,21 +55,21 @@ function ok(value: number | null): Answer {
   return { type: 'ok', value, applied: true, servedBy: n1, term: 1, appliedIndex: 9 };
 }
 
-test('an entry that does something else at another node breaks applied-alike', () => {
+test('an entry with a different result on another node violates applied-alike', () => {
   expect(new Told().apply(n1, 1).apply(n2, 1).broken).toEqual([]);
   expect(new Told().apply(n1, 1).apply(n2, 1, { value: 7 }).broken).toEqual(['applied-alike']);
   const told = new Told().apply(n1, 1, { sequence: 1 });
   expect(told.apply(n2, 1, { sequence: 1, isRepeated: true }).broken).toEqual(['applied-alike']);
 });
 
-test('a number of a session that takes effect again breaks session-once (thesis §6.3)', () => {
+test('a session write that takes effect twice violates session-once (thesis §6.3)', () => {
   const told = new Told().apply(n1, 1, { sequence: 1 }).apply(n1, 2, { sequence: 2 });
   told.apply(n1, 3, { sequence: 1, isRepeated: true }).apply(n2, 1, { sequence: 1 });
   expect(told.broken).toEqual([]);
   expect(told.apply(n1, 4, { sequence: 2 }).broken).toEqual(['session-once']);
 });
 
-test('a repetition with another result, or of nothing, breaks it (thesis §6.3)', () => {
+test('a duplicate with a different result or without an original violates session-once (thesis §6.3)', () => {
   const another = new Told().apply(n1, 1, { sequence: 1 });
   another.apply(n1, 2, { sequence: 1, isRepeated: true, value: 7 });
   expect(another.broken).toEqual(['session-once']);
@@ -77,7 +77,7 @@ test('a repetition with another result, or of nothing, breaks it (thesis §6.3)'
   expect(none.broken).toEqual(['session-once']);
 });
 
-test('an answer that is not the first one breaks it; to be refused is no answer (thesis §6.3)', () => {
+test('a retry whose response differs from the first violates session-once, unless it is a rejection (thesis §6.3)', () => {
   const told = new Told().apply(n1, 1, { sequence: 1, value: 7 });
   told.answer(n1, 1, ok(7)).answer(n2, 1, ok(7));
   told.answer(n1, 1, { type: 'unknown', error: 'no answer' });
@@ -88,7 +88,7 @@ test('an answer that is not the first one breaks it; to be refused is no answer 
   expect(new Told().answer(n1, 5, ok(null)).broken).toEqual(['session-once']);
 });
 
-test('a lock that is granted while it is held breaks lock-fenced, by log time alone', () => {
+test('granting a lock before its TTL has passed in log time violates lock-fenced', () => {
   const told = new Told().apply(n1, 1, { command: acquire(10), value: 1 });
   told.apply(n1, 2, { command: acquire(10), value: 2, timeMs: 10 });
   expect(told.broken).toEqual([]);
@@ -96,13 +96,13 @@ test('a lock that is granted while it is held breaks lock-fenced, by log time al
   expect(told.broken).toEqual(['lock-fenced']);
 });
 
-test('so does a token that is not greater than all before, of whatever lock', () => {
+test('a token that is not greater than all earlier tokens of any lock violates lock-fenced', () => {
   const told = new Told().apply(n1, 1, { command: acquire(1), value: 7 });
   const other: Command = { type: 'acquire', key: 'other', owner: '', ttlMs: 1 };
   expect(told.apply(n1, 2, { command: other, value: 7 }).broken).toEqual(['lock-fenced']);
 });
 
-test('renewed, it is held for longer; released, it is free; both by its last token alone', () => {
+test('renewing extends a lock and releasing frees it, but only with the current token', () => {
   const renew = (token: number): Command => ({ type: 'renew', key: 'k', token, ttlMs: 10 });
   const release = (token: number): Command => ({ type: 'release', key: 'k', token });
   const begin = (): Told => new Told().apply(n1, 1, { command: acquire(10), value: 1 });

@@ -6,13 +6,13 @@ import type { Applied } from '../../raft/kv/state-machine.ts';
 import { decodeStamped, type StampedCommand } from '../../raft/kv/stamped-command.ts';
 import type { Report } from './report.ts';
 
-/** What an entry did where it was applied first. */
+/** The first application of an entry in the cluster. */
 interface First {
   readonly node: NodeId;
   readonly applied: Applied;
 }
 
-/** Where a write of a session took effect. */
+/** The index, node and result of a session write that took effect. */
 interface Effect {
   readonly index: number;
   readonly node: NodeId;
@@ -20,15 +20,15 @@ interface Effect {
 }
 
 /**
- * What entries do: the same everywhere; once for each number of a session (thesis §6.3); and locks are
- * granted with growing tokens, to one holder at a time. The last two are looked at where an entry is
- * applied first: elsewhere it does the same, or the first is broken.
+ * Checks that an entry has the same effect on every node, that each session write takes effect once
+ * (thesis §6.3), and that locks have one holder and increasing tokens. The last two checks run only
+ * on an entry's first application, since the first check covers the other nodes.
  */
 export function makeStateMachineInvariants(report: Report): {
   applied(node: NodeId, entry: Entry, applied: Applied): void;
   submitted(node: NodeId, request: number, what: Request): void;
   answered(node: NodeId, request: number, answer: Answer): void;
-  /** Its clients hear of nothing any more. */
+  /** Discards the pending requests of a stopped node. */
   stopped(node: NodeId): void;
 } {
   const firsts = new Map<number, First>();
@@ -52,13 +52,14 @@ export function makeStateMachineInvariants(report: Report): {
       const session = asked.get(node)?.get(request);
       asked.get(node)?.delete(request);
       if (session === undefined || answer.type === 'unknown') return;
-      // Refused before it was applied, or since its session is over: that is no answer to the number.
+      // A rejection before the apply, or for an expired session, is not the result of this sequence
+      // number.
       if (answer.type === 'refused' && answer.reason !== 'conflict') return;
       const effect = effects.get(numberOf(session));
       const said = resultOf(answer);
       if (effect !== undefined && show(effect.result) === show(said)) return;
       const sentence =
-        `${node} answered ${show(said)} to ${numberOf(session)}, which ` +
+        `${node} responded ${show(said)} to ${numberOf(session)}, which ` +
         (effect === undefined
           ? 'took no effect'
           : `took effect at index ${effect.index}: ${show(effect.result)}`);
@@ -75,8 +76,7 @@ function mustBeAlike(report: Report, index: number, first: First, second: First)
   const isSame = before.isRepeated === now.isRepeated && show(before.result) === show(now.result);
   if (isSame) return;
   const sentence =
-    `entry ${index} did ${show(now.result)} at ${second.node}, ` +
-    `where it had done ${show(before.result)} at ${first.node}`;
+    `entry ${index} returned ${show(now.result)} at ${second.node}, but ` + `${show(before.result)} at ${first.node}`;
   report('applied-alike', [first.node, second.node], sentence);
 }
 
@@ -98,16 +98,15 @@ function onceInSession(
     const sentence = `${name} took effect at index ${effect.index}, and at ${index} again`;
     report('session-once', [node], sentence);
   } else if (effect === undefined) {
-    report('session-once', [node], `entry ${index} is taken for a repetition, but none was before`);
+    report('session-once', [node], `entry ${index} was treated as a duplicate, but has no original`);
   } else if (show(effect.result) !== show(result)) {
     const sentence =
-      `entry ${index} answers ${show(result)} to ${name}, ` +
-      `which took effect at index ${effect.index}: ${show(effect.result)}`;
+      `entry ${index} returns ${show(result)} for ${name}, which took effect at index ` + `${effect.index}: ${show(effect.result)}`;
     report('session-once', [node], sentence);
   }
 }
 
-/** Who holds which lock, as the entries say. */
+/** Tracks the lock holders from applied entries and checks the fencing tokens. */
 function makeLocks(report: Report): {
   applied(node: NodeId, applied: Applied, stamped: StampedCommand): void;
 } {
@@ -138,7 +137,7 @@ function makeLocks(report: Report): {
         case 'release': {
           const { key, token } = command;
           if (held.get(key)?.token !== token) {
-            const sentence = `${node} let token ${token} ${command.type} lock ${key}, of which another is the last`;
+            const sentence = `${node} let token ${token} ${command.type} lock ${key}, which is not the lock's current token`;
             report('lock-fenced', [node], sentence);
           }
           if (command.type === 'release') held.delete(key);
@@ -167,17 +166,17 @@ function makeLocks(report: Report): {
 }
 
 function numberOf({ id, sequence }: Pick<SessionNumber, 'id' | 'sequence'>): string {
-  return `number ${sequence} of session ${id}`;
+  return `write ${sequence} of session ${id}`;
 }
 
-/** What an answer says of what was done. */
+/** Converts a response into the state machine result that it reports. */
 function resultOf(answer: Exclude<Answer, { readonly type: 'unknown' }>): Result {
   if (answer.type === 'ok') return { type: 'done', applied: answer.applied, value: answer.value };
   const { error, reason = 'conflict' } = answer;
   return { type: 'refused', reason, error };
 }
 
-/** The same text for the same result. */
+/** Formats a result canonically, so that results can be compared as strings. */
 function show(result: Result): string {
   if (result.type === 'refused') return `a refusal (${result.error})`;
   return `${result.applied ? '' : 'not applied, '}${JSON.stringify(result.value)}`;

@@ -4,8 +4,8 @@ import type { NodeView } from './node-view.ts';
 import type { Report } from './report.ts';
 
 /**
- * A node that starts finds what was synced to its disk (Raft §5.1, §5.2, Figure 2: persistent
- * state), and behind it only what was written there.
+ * Checks that a restarted node recovers everything that was synced, followed only by data that it
+ * wrote (Raft §5.1, §5.2, Figure 2: persistent state).
  */
 export function syncedFoundAgain(report: Report, view: NodeView, restored: Restored): void {
   const { node, disk } = view;
@@ -13,14 +13,13 @@ export function syncedFoundAgain(report: Report, view: NodeView, restored: Resto
   const { hardState, base, entries } = restored;
   const { hard, log } = disk;
   if (hardState.term < hard.term) {
-    const sentence = `${node} synced term ${hard.term} and found term ${hardState.term} again`;
+    const sentence = `${node} synced term ${hard.term} but recovered term ${hardState.term}`;
     return report('disk-term-never-back', [node], sentence);
   }
   const { votedFor } = hard;
   if (hardState.term === hard.term && votedFor !== undefined && hardState.votedFor !== votedFor) {
     const sentence =
-      `${node} synced its vote for ${votedFor} in term ${hard.term} ` +
-      `and found one for ${hardState.votedFor ?? 'nobody'} again`;
+      `${node} synced its vote for ${votedFor} in term ${hard.term} but recovered a vote for ` + `${hardState.votedFor ?? 'nobody'}`;
     return report('vote-kept', [node], sentence);
   }
   for (let index = Math.max(log.base.index, base.index) + 1; index <= log.lastIndex; index++) {
@@ -28,11 +27,10 @@ export function syncedFoundAgain(report: Report, view: NodeView, restored: Resto
     const found = entries[index - base.index - 1];
     if (synced === undefined || found?.term === synced.term) continue;
     const instead = found === undefined ? 'nothing' : named(found);
-    const sentence = `${node} synced ${named(synced)} and found ${instead} there again`;
+    const sentence = `${node} synced ${named(synced)} but recovered ${instead} at that index`;
     return report('synced-found-again', [node], sentence);
   }
   const sentence =
-    `${node} found term ${hardState.term} and a log up to index ${base.index + entries.length} ` +
-    `on its disk, which was never written so (synced: term ${hard.term}, index ${log.lastIndex})`;
+    `${node} recovered term ${hardState.term} and a log up to index ` + `${base.index + entries.length}, which it never wrote (synced: term ${hard.term}, index ` + `${log.lastIndex})`;
   report('synced-found-again', [node], sentence);
 }

@@ -3,7 +3,9 @@ import { nodeId } from '../../raft/core/types.ts';
 import { entry, hard, logOf, ToldCluster } from './testing/told-cluster.ts';
 import { makeInvariantsUntilLoss } from './until-loss.ts';
 
-/** n1 leads, and an entry is written on two of three disks, committed, and synced nowhere. */
+/**
+ * Creates a cluster that has committed an entry which two of three nodes wrote but did not sync.
+ */
 function written(): ToldCluster {
   const told = new ToldCluster(3, makeInvariantsUntilLoss).elect('n1', 1);
   told.step('n2', { term: 1, entries: logOf(1) }).step('n1', { entries: [entry(2, 1)] });
@@ -16,14 +18,14 @@ function failPower(told: ToldCluster, node: string): void {
   told.stop(node);
 }
 
-test('what was written counts as stored, and a process that ends does not take it away', () => {
+test('with lazy fsync, written data counts as stored and must survive a kill', () => {
   const told = written();
   told.answer('n1', told.submit('n1', 'command'), 2).stop('n2', { type: 'killed' }).start('n2');
   expect(told.broken).toBeUndefined();
   expect(told.write('n2', { hardState: hard(0) }).broken).toContain('disk-term-never-back');
 });
 
-test('a write that a power failure took is not asked for again', () => {
+test('with lazy fsync, losing a write in a power failure is no violation', () => {
   const told = written();
   failPower(told, 'n2');
   told.start('n2', { hardState: hard(1, 'n1'), entries: [] });
@@ -31,16 +33,16 @@ test('a write that a power failure took is not asked for again', () => {
   expect(told.broken).toBeUndefined();
 });
 
-test('a node that does not find what was synced, or does not start, breaks it all the same', () => {
+test('with lazy fsync, losing synced data or refusing to start is still a violation', () => {
   const short = written().sync('n2');
   failPower(short, 'n2');
   expect(short.start('n2', { hardState: hard(1, 'n1'), entries: logOf(1) }).broken).toBe(
-    'synced-found-again: n2 synced entry 2 of term 1 and found nothing there again',
+    'synced-found-again: n2 synced entry 2 of term 1 but recovered nothing at that index',
   );
   const refusing = written();
   failPower(refusing, 'n2');
   refusing.stop('n2', { type: 'refused', error: new Error('damage') });
   expect(refusing.broken).toContain(
-    'node-failed: n2 refused to start on a disk that nobody damaged',
+    'node-failed: n2 refused to start',
   );
 });

@@ -10,7 +10,7 @@ import { CopiedDirectories } from './own-directory.ts';
 import { makeReport, type InvariantPorts } from './report.ts';
 import { syncedFoundAgain } from './synced-found-again.ts';
 
-/** What a disk tells when something of what was written is gone. */
+/** The disk events that mean that written data was lost. */
 const LOSSES: ReadonlySet<HappeningKind> = new Set<HappeningKind>([
   'torn-none',
   'torn-prefix',
@@ -28,9 +28,9 @@ interface Parts {
 }
 
 /**
- * What `raft.fsync` of `interval` and `never` promise. What was written counts as stored: a process that ends
- * leaves it in the page cache. A power failure may take the newest writes, and nothing is asked then of what
- * depends on them. But each node starts again, on all that was synced.
+ * Creates the invariants for the `interval` and `never` modes of `raft.fsync`. Written data counts
+ * as stored, since it survives a kill in the page cache. After the first data loss only one check
+ * remains: every node restarts and recovers what was synced.
  */
 export function makeInvariantsUntilLoss(parts: Parts): SimObserver & { readonly hasLost: boolean } {
   const asked: SimObserver[] = [makeInvariants(parts)];
@@ -58,7 +58,7 @@ export function makeInvariantsUntilLoss(parts: Parts): SimObserver & { readonly 
   };
 }
 
-/** Whatever was lost: each node starts, and finds what was synced. */
+/** Checks that every node restarts and recovers what was synced, even after data loss. */
 function makeStartsAgain({ sim, nodes, initial }: Parts): SimObserver {
   const report = makeReport(sim, () => {});
   const damaged = new Set<NodeId>();
@@ -69,7 +69,7 @@ function makeStartsAgain({ sim, nodes, initial }: Parts): SimObserver {
       return [node, new NodeView(node, first)];
     }),
   );
-  const of = (node: NodeId): NodeView => defined(views.get(node), 'one of the nodes');
+  const of = (node: NodeId): NodeView => defined(views.get(node), 'the node is in the cluster');
   return {
     started({ node }, restored) {
       copied.started(report, node);

@@ -15,11 +15,11 @@ import type { Report } from './report.ts';
 const nobody = 'nobody';
 
 /**
- * A term that was written is never followed by a lower one (Raft §5.1), and a vote is kept for its
- * term, through restarts (§5.2).
+ * Checks that the written term never decreases (Raft §5.1) and that a vote never changes within its
+ * term, even across restarts (§5.2).
  *
- * @param last - what was written last, or found at the start
- * @returns what was written last now
+ * @param last - the hard state that was last written or recovered
+ * @returns the new last hard state
  */
 export function hardStateKept(
   report: Report,
@@ -31,7 +31,7 @@ export function hardStateKept(
   for (const { hardState } of records) {
     if (hardState === undefined) continue;
     if (hardState.term < before.term) {
-      const sentence = `${node} wrote term ${hardState.term} to its disk behind term ${before.term}`;
+      const sentence = `${node} wrote term ${hardState.term} to its disk after term ${before.term}`;
       report('disk-term-never-back', [node], sentence);
     } else if (
       hardState.term === before.term &&
@@ -50,8 +50,8 @@ export function hardStateKept(
 }
 
 /**
- * SAFETY (Raft §5.2, Figure 2): a vote is on the voter's disk before it leaves, so whoever receives
- * it finds it there, unless the voter has gone on to a later term.
+ * SAFETY (Raft §5.2, Figure 2): a vote is durable before it is sent. It must therefore be on the
+ * voter's disk when it arrives, unless the voter has moved to a later term.
  */
 export function voteIsOnDisk(
   report: Report,
@@ -63,14 +63,13 @@ export function voteIsOnDisk(
   if (voter === undefined || voter.mayHaveVotedFor(candidate, message.term)) return;
   const { term, votedFor } = voter.disk.hard;
   const sentence =
-    `${candidate} received the vote of ${voter.node} in term ${message.term}, but on the disk of ` +
-    `${voter.node} is term ${term} with a vote for ${votedFor ?? nobody}`;
+    `${candidate} received the vote of ${voter.node} in term ${message.term}, but the disk of ` + `${voter.node} holds term ${term} with a vote for ${votedFor ?? nobody}`;
   report('vote-kept', [voter.node, candidate], sentence);
 }
 
 /**
- * SAFETY (Raft §5.2, Figure 2): a candidate's vote for itself is on its disk before anybody hears of it,
- * or it could win the term, forget it, and vote for another one in it.
+ * SAFETY (Raft §5.2, Figure 2): a candidate's own vote is durable before it requests votes.
+ * Otherwise it could win the term, forget that, and vote for another candidate in the same term.
  */
 export function ownVoteIsOnDisk(
   report: Report,
@@ -82,22 +81,23 @@ export function ownVoteIsOnDisk(
   if (candidate.mayHaveVotedFor(node, message.term)) return;
   const { term, votedFor } = disk.hard;
   const sentence =
-    `${node} asked for votes in term ${message.term}, but on its disk is term ${term} with a vote ` +
-    `for ${votedFor ?? nobody}`;
+    `${node} requested votes in term ${message.term}, but its disk holds term ${term} with a ` + `vote for ${votedFor ?? nobody}`;
   report('vote-kept', [node], sentence);
 }
 
-/** By §5.4.1; not by the node's own rule, which may be what is wrong. */
+/**
+ * Implements the up-to-date rule of §5.4.1 independently of the node, whose rule may be the bug.
+ */
 export function wouldVoteFor(candidate: LogPosition, voter: LogPosition): boolean {
   if (candidate.term !== voter.term) return candidate.term > voter.term;
   return candidate.index >= voter.index;
 }
 
 /**
- * A vote goes to a log that holds all that the voter's holds, or newer (Raft §5.4.1).
+ * Checks that a vote goes only to a candidate whose log is at least as up to date (Raft §5.4.1).
  *
- * @param before - where the voter's log ended before the step
- * @param voter - as it is after the step, in which it may have heard the winner of the term as well
+ * @param before - the end of the voter's log before the step
+ * @param voter - the state after the step, which may include entries from the term's winner
  */
 export function voteIsForCompleteLog(
   report: Report,

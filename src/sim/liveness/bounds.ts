@@ -3,17 +3,20 @@ import { type Configuration, hasQuorum, NO_CONFIGURATION } from '../../raft/core
 import type { Input, NodeId, Ready, Role } from '../../raft/core/types.ts';
 import type { Life, SimObserver } from '../observer.ts';
 
-/** How well a simulated cluster stayed at work. Nothing in it is wrong by itself. */
+/** Availability statistics of a simulated run. None of them is a violation by itself. */
 export interface LivenessFigures {
-  /** Requests that reached a node. */
+  /** The number of requests that reached a node. */
   readonly requests: number;
-  /** Of those, the ones that were not answered with success: refused, timed out, or lost with the node. */
+  /** The number of requests that were rejected, timed out or were lost with their node. */
   readonly failedRequests: number;
-  /** Terms that a candidate began. */
+  /** The number of elections started. */
   readonly elections: number;
-  /** Of those, the ones that began while a leader was heard by a quorum, which did not want it. Thesis §9.6. */
+  /**
+   * The number of elections started while a leader had a quorum and was not transferring leadership
+   * (thesis §9.6).
+   */
   readonly needlessElections: number;
-  /** The longest time in which no leader heard from a quorum, though a quorum was connected. */
+  /** The longest time without an active leader while a quorum was connected. */
   readonly leaderlessNsMax: number;
 }
 
@@ -25,23 +28,26 @@ interface Seen {
   readonly node: NodeId;
   role: Role;
   term: number;
-  /** As a leader: when it last heard from whom in this term. */
+  /** For a leader, the time of each follower's last response in the current term. */
   readonly heardNs: Map<NodeId, number>;
-  /** In force in its log. */
+  /** The active configuration in the node's log. */
   configuration: Configuration;
   isUp: boolean;
 }
 
-/** In parts of the minimum election timeout: how long a leader counts as heard, and how often it is asked. */
+/**
+ * Fractions of the minimum election timeout: how long a response keeps a leader active, and the
+ * sampling interval.
+ */
 const HEARD = 1 / 2;
 const ASKED = 1 / 8;
 
 /**
- * Watches who leads. A leader counts as at work as long as a quorum, itself included, has answered it
- * within half of the minimum election timeout: whoever stands for election then has no need to, and
- * half a timeout later nobody would be surprised. Times are exact to an eighth of that timeout.
+ * Collects availability statistics. A leader is active while a quorum, including itself, has
+ * responded within half of the minimum election timeout; an election during that time is needless.
+ * Times are accurate to an eighth of that timeout.
  *
- * @param parts.isQuorumConnected - asked only while nobody leads
+ * @param options.isQuorumConnected - called only while no leader is active
  */
 export function watchLiveness(parts: {
   readonly sim: { now(): number };
@@ -63,7 +69,7 @@ export function watchLiveness(parts: {
       },
     ]),
   );
-  const of = (node: NodeId): Seen => defined(seenNodes.get(node), 'one of the nodes');
+  const of = (node: NodeId): Seen => defined(seenNodes.get(node), 'the node is in the cluster');
   const askEveryNs = Math.max(1, Math.floor(electionTimeoutNsMin * ASKED));
   const heardNsMax = electionTimeoutNsMin * HEARD;
   const open = new Map<NodeId, Set<number>>(nodes.map((node) => [node, new Set()]));
@@ -84,7 +90,7 @@ export function watchLiveness(parts: {
       if (input.message.term === seen.term) seen.heardNs.set(input.from, nowNs);
     }
   };
-  /** Looks whether a leader is at work, and how long nobody was. */
+  /** Samples whether a leader is active, and updates the longest leaderless time. */
   const ask = (nowNs: number): void => {
     asksAtNs = nowNs + askEveryNs;
     if (leader !== undefined && leader.isUp && isHeard(leader, nowNs - heardNsMax)) {
@@ -94,7 +100,7 @@ export function watchLiveness(parts: {
       return;
     }
     const isConnected = isQuorumConnected();
-    // Without a quorum there can be no leader: the time counts from when there is one again.
+    // There can be no leader without a quorum, so count only from when one is connected again.
     if (!isConnected || !wasConnected) leaderlessSinceNs = nowNs;
     wasConnected = isConnected;
     const leaderlessNs = nowNs - leaderlessSinceNs;
@@ -104,7 +110,7 @@ export function watchLiveness(parts: {
     if (ready.term > seen.term && ready.hardState?.votedFor === seen.node) {
       figures.elections += 1;
       const isAtWork = leader !== undefined && leader.isUp && leader !== seen;
-      // Its own leader wanted it (thesis §3.10).
+      // An election that the leader requested is not needless (thesis §3.10).
       const isWanted = ready.messagesAfterSync.some(
         ({ message }) => message.type === 'request-vote' && message.transfer === true,
       );
@@ -130,7 +136,7 @@ export function watchLiveness(parts: {
       const seen = of(node);
       seen.isUp = false;
       if (leader === seen) leader = undefined;
-      const lost = defined(open.get(node), 'one of the nodes');
+      const lost = defined(open.get(node), 'the node is in the cluster');
       figures.failedRequests += lost.size;
       lost.clear();
     },
@@ -153,7 +159,7 @@ export function watchLiveness(parts: {
   };
 }
 
-/** True when a quorum has answered since then. */
+/** Returns whether a quorum has responded to the leader since `sinceNs`. */
 function isHeard({ node, heardNs, configuration }: Seen, sinceNs: number): boolean {
   return hasQuorum(
     configuration,

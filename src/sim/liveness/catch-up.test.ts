@@ -10,7 +10,7 @@ const FAR = { minNs: 20 * MILLISECOND, maxNs: 22 * MILLISECOND };
 const QUICK = { minNs: 10_000, maxNs: 100_000 };
 const ELECTION = { minNs: 400 * MILLISECOND, maxNs: 800 * MILLISECOND };
 
-/** Messages take long, and logs keep next to nothing. */
+/** A profile with high latency and logs that retain almost no entries. */
 const PROFILE: SimProfile = {
   ...PLAIN_PROFILE,
   latency: FAR,
@@ -28,30 +28,30 @@ async function ask(rules: Partial<Rules> = {}, profile: SimProfile = PROFILE): P
   return play(async () => {
     await sim.sleep(3 * SECOND);
     await proveCatchUp(sim, cluster);
-    // The run ends with the event in which something was missed.
+    // Let one more event pass, so that a reported violation ends the run.
     await sim.sleep(1);
     return Math.max(...cluster.statuses().map(({ snapshot }) => snapshot.installed));
   });
 }
 
-test('who was away gets a snapshot, however fast the log is compacted, and refuses reads (§7)', async () => {
+test('a restarted follower receives a snapshot despite fast compaction and rejects reads meanwhile (§7)', async () => {
   expect(await ask()).toBeGreaterThan(0);
 });
 
-test('a leader that takes no late refusal for the need of a snapshot sends none', async () => {
+test('a leader that ignores late rejections never sends a snapshot and violates liveness-catch-up', async () => {
   const rule: Rules['needsSnapshot'] = (state) => !state.isLate && needsSnapshot(state);
   await expect(ask({ needsSnapshot: rule })).rejects.toMatchObject({
     violation: { invariant: 'liveness-catch-up' },
   });
 });
 
-test('a read that waits for a whole snapshot waits too long (RATIS-2511)', async () => {
+test('a read that waits for an entire snapshot violates liveness-refusal (RATIS-2511)', async () => {
   await expect(ask({ mayAwaitState: () => true })).rejects.toMatchObject({
     violation: { invariant: 'liveness-refusal' },
   });
 });
 
-test('nothing is asked where logs keep enough for whoever was away', async () => {
+test('the catch-up check is skipped if the log is never compacted', async () => {
   const { snapshots: _, ...node } = PROFILE.node;
   expect(await ask({}, { ...PROFILE, node })).toBe(0);
 });

@@ -7,15 +7,18 @@ import { followedLeader, livenessBounds, missed, proveLiveness, standings } from
 import type { SimProfile } from '../profile.ts';
 import type { Simulation } from '../simulation.ts';
 
-/** A log that keeps no more than so many entries moves on in each round trip, when so many clients write. */
+/**
+ * A log that retains at most this many entries is compacted in every round trip under `WRITERS`
+ * clients.
+ */
 const KEPT_MAX = 30;
 const WRITERS = 2 * KEPT_MAX;
 
 /**
- * Asks that a follower which was away for a while is sent a snapshot, though clients write so much that what it
- * lacks is compacted away faster than messages go back and forth (Raft §7). Until it has caught up, it refuses
- * reads at once: other nodes can answer them. Ends the run with a violation of `liveness-catch-up`, or of
- * `liveness-refusal`, when that takes too long. Where logs keep many entries nothing is asked.
+ * Checks that a restarted follower receives a snapshot even while the log is compacted faster than
+ * a round trip (Raft §7). Until it has caught up, it must reject reads promptly so that clients can
+ * try other nodes. A missed bound ends the run with `liveness-catch-up` or `liveness-refusal`. The
+ * check is skipped if logs retain many entries.
  */
 export async function proveCatchUp(sim: Simulation, cluster: SimCluster): Promise<void> {
   const { profile, configuration, damaged, nodes } = cluster;
@@ -72,7 +75,10 @@ async function write(
   }
 }
 
-/** Until all of a snapshot was there: pieces go one by one where the window has room for no more. */
+/**
+ * Returns the time bound for a snapshot transfer, assuming that the window admits one chunk at a
+ * time.
+ */
 export function catchUpBoundNs(profile: SimProfile, nodes: number, bytes: number): number {
   const { latency, turnNs, disk, node } = profile;
   const { chunkBytes = Infinity, windowBytes = Infinity } = node.snapshots ?? {};
@@ -94,7 +100,7 @@ async function watch(
   for (;;) {
     const status = cluster.node(behind).status();
     const isThere = (status?.commitIndex ?? 0) >= target || (status?.snapshot.installed ?? 0) > 0;
-    // Another leader begins anew.
+    // A new leader would restart the transfer.
     if (isThere || cluster.leader !== leader) return;
     if (sim.now() - beganNs > boundNs) break;
     await sim.sleep(profile.latency.maxNs);
@@ -103,16 +109,15 @@ async function watch(
     invariant: 'liveness-catch-up',
     section: 'Raft §7',
     sentence:
-      `${behind} runs again, and lacks what is compacted away, but within ${seconds(boundNs)} ` +
-      `${leader} brought no snapshot there (${standings(cluster)})`,
+      `${behind} restarted and needs compacted entries, but received no snapshot from ` + `${leader} within ${seconds(boundNs)} (${standings(cluster)})`,
     atNs: sim.now(),
     nodes: [nodeId(behind), leader],
   });
 }
 
 /**
- * Reads where a snapshot is on its way, one after the other. Its leader is asked about each, perhaps twice, and
- * asks others in turn: where requests do not live so long, nothing can be told.
+ * Reads repeatedly from a node that is receiving a snapshot. Each read may need two read index
+ * requests and a quorum round, so the check is skipped if requests time out sooner.
  */
 async function read(sim: Simulation, cluster: SimCluster, at: Name, work: Work): Promise<void> {
   const { latency, node } = cluster.profile;
@@ -136,8 +141,7 @@ async function read(sim: Simulation, cluster: SimCluster, at: Name, work: Work):
       invariant: 'liveness-refusal',
       section: 'thesis §6.4; RATIS-2511',
       sentence:
-        `${at} is being sent a snapshot, and let a read wait for ${seconds(boundNs)}, ` +
-        `which other nodes could have answered`,
+        `${at} is receiving a snapshot and blocked a read for ${seconds(boundNs)}, although ` + 'other nodes could have served it',
       atNs: sim.now(),
       nodes: [nodeId(at)],
     });

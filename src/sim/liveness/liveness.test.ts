@@ -32,19 +32,19 @@ async function prove(
     await sim.sleep(SECOND);
     await before(cluster);
     const proof = await proveLiveness(sim, cluster);
-    // The run ends with the event in which a bound was missed.
+    // Let one more event pass, so that a reported violation ends the run.
     await sim.sleep(1);
     return proof;
   });
 }
 
-test('a healthy cluster has a leader and makes progress, long before the bounds (§5.2)', async () => {
+test('a healthy cluster elects a leader and makes progress well within the bounds (§5.2)', async () => {
   const proof = await prove({});
   expect(proof?.leaderNs).toBeLessThan(SECOND);
   expect(proof?.progressNs).toBeLessThan(100 * MILLISECOND);
 });
 
-test('nobody ever votes: no leader within the bound breaks liveness (§5.2)', async () => {
+test('a cluster that grants no votes violates liveness-leader (§5.2)', async () => {
   await expect(prove({ mayGrantVote: () => false })).rejects.toMatchObject({
     violation: {
       invariant: 'liveness-leader',
@@ -55,20 +55,20 @@ test('nobody ever votes: no leader within the bound breaks liveness (§5.2)', as
   });
 });
 
-test('nothing is ever committed: no progress within the bound breaks liveness (§5.3)', async () => {
+test('a cluster that commits nothing violates liveness-progress (§5.3)', async () => {
   await expect(
     prove({ leaderCommitIndex: ({ commitIndex }) => commitIndex }),
   ).rejects.toMatchObject({
     violation: {
       invariant: 'liveness-progress',
       sentence: expect.stringMatching(
-        /^n\d leads, but of \d+ commands none was committed and answered within .* committed 0 of/,
+        /^n\d leads.* committed 0 of/,
       ),
     },
   });
 });
 
-test('a quorum that is not there, or cut off, is not connected', async () => {
+test('a quorum does not count as connected if its nodes are down, paused or cut off', async () => {
   const seen: boolean[] = [];
   await prove({}, async (cluster) => {
     seen.push(isQuorumConnected(cluster));
@@ -89,15 +89,15 @@ test('a quorum that is not there, or cut off, is not connected', async () => {
   expect(seen).toEqual([true, true, false, false]);
 });
 
-test('bounds grow with what elections and machines take (§5.6)', () => {
+test('liveness bounds grow with narrow election timeouts, clock drift, restart time and log length (§5.6)', () => {
   const bounds = livenessBounds({ profile: QUICK_RESTARTS, nodes: 3, entries: 100 });
   const grown = (change: Partial<SimProfile>, entries = 100) =>
     livenessBounds({ profile: { ...QUICK_RESTARTS, ...change }, nodes: 3, entries });
   const narrow = { ...QUICK_RESTARTS.node, electionTimeout: ms(150, 160) };
-  expect(grown({ node: narrow }).leaderNs, 'votes split').toBeGreaterThan(bounds.leaderNs);
+  expect(grown({ node: narrow }).leaderNs, 'more split votes').toBeGreaterThan(bounds.leaderNs);
   expect(grown({ driftPpmMax: 100_000 }).leaderNs).toBeGreaterThan(bounds.leaderNs);
   expect(grown({ restartNs: ms(1, 5000) }).leaderNs).toBeGreaterThan(bounds.leaderNs);
-  expect(grown({}, 5000).progressNs, 'logs to catch up').toBeGreaterThan(bounds.progressNs);
+  expect(grown({}, 5000).progressNs, 'more entries to replicate').toBeGreaterThan(bounds.progressNs);
   expect(bounds.leaderNs).toBeLessThan(60 * SECOND);
   expect(bounds.progressNs).toBeLessThan(60 * SECOND);
 });
@@ -105,7 +105,7 @@ test('bounds grow with what elections and machines take (§5.6)', () => {
 const nodes = ['n1', 'n2', 'n3'].map(nodeId);
 const [n1, n2] = [nodeId('n1'), nodeId('n2')];
 
-/** Three nodes of which nobody says anything by itself. */
+/** Creates a liveness observer of three nodes whose steps the test scripts. */
 function watched(isConnected: () => boolean = () => true) {
   const clock = { ns: 0 };
   const watch = watchLiveness({
@@ -153,7 +153,7 @@ const heard: Input = {
   },
 };
 
-/** n1 leads term 1 and was heard last at 1000. */
+/** Makes n1 the leader of term 1, with its last follower response at time 1000. */
 function led(isConnected?: () => boolean) {
   const { watch, step } = watched(isConnected);
   step(0, n1, { role: 'candidate', at: 1 });
@@ -162,14 +162,14 @@ function led(isConnected?: () => boolean) {
   return { watch, step };
 }
 
-test('an election is needless while a leader is heard by a quorum (thesis §9.6)', () => {
+test('an election counts as needless while the leader has an active quorum (thesis §9.6)', () => {
   const { watch, step } = led();
   step(1010, n2, { role: 'candidate', at: 2 });
   expect(watch.figures()).toMatchObject({ elections: 2, needlessElections: 1 });
 });
 
 test.each([
-  ['is heard no more', () => {}],
+  ['has lost its quorum', () => {}],
   [
     'stopped',
     ({ watch }: ReturnType<typeof led>) =>
@@ -182,7 +182,7 @@ test.each([
   expect(run.watch.figures()).toMatchObject({ elections: 2, needlessElections: 0 });
 });
 
-test('time without a leader counts while a quorum is connected (§5.2)', () => {
+test('leaderless time is counted only while a quorum is connected (§5.2)', () => {
   const connected = { is: true };
   const { watch, step } = led(() => connected.is);
   for (let atNs = 1020; atNs <= 1500; atNs += 20) step(atNs, n2, { role: 'follower', at: 1 });
@@ -194,7 +194,7 @@ test('time without a leader counts while a quorum is connected (§5.2)', () => {
   expect(watch.figures().leaderlessNsMax, 'without a quorum').toBe(leaderlessNsMax);
 });
 
-test('requests that were refused, or died with their node, failed', () => {
+test('requests that are rejected or lost with their node count as failed', () => {
   const { watch } = watched();
   const life = { node: n1, number: 1 };
   const read = { type: 'read', key: 'k', consistency: 'linearizable' } as const;

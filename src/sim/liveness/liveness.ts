@@ -11,32 +11,30 @@ import { type Violation, ViolationError } from '../violation.ts';
 
 export { type LivenessFigures, type LivenessObserver, watchLiveness } from './bounds.ts';
 
-/** How long a cluster may take, from the last heal on. */
+/** The time limits for a cluster to recover after the last heal. */
 export interface LivenessBounds {
-  /** Until a leader is followed by a quorum. */
+  /** The limit until a quorum follows a leader. */
   readonly leaderNs: number;
-  /** From then on, until a new command is committed and answered. */
+  /** The further limit until a new command is committed and acknowledged. */
   readonly progressNs: number;
 }
 
-/** A bound that is missed by chance once in a billion runs. */
+/** The accepted probability that a correct cluster misses a bound by chance. */
 const MISSED_BY_CHANCE = 1e-9;
 /**
- * The least chance that an election elects somebody. Where timers are closer together than messages
- * travel, whose messages are the first decides.
+ * The minimum probability that an election round succeeds. Even if timers differ by less than the
+ * message latency, the arrival order of messages breaks ties.
  */
 const CHANCE_MIN = 0.05;
-/** How many batches an entry costs at most, elections between them included. */
+/** The most WAL batches per log entry, including those of elections. */
 const BATCHES_PER_ENTRY = 3;
 
 /**
- * From what the machines are and how timers are drawn (Raft §5.2, §5.6; thesis §9.6). Processes start
- * and read their logs; connections are made again; elections follow each other, each a timeout of the
- * slowest clock, pre-votes and votes, until the first timer beats the others by the time that
- * messages take; the leader finds where logs agree and brings a quorum up to date, an entry at a
- * time; then a request has its turn.
+ * Derives the bounds from the profile (Raft §5.2, §5.6; thesis §9.6). They add up restart and
+ * recovery, reconnection, election rounds (a timeout on the slowest clock, pre-vote and vote) until
+ * one timer leads by a round trip, catching up a quorum one entry at a time, and one request.
  *
- * @param parts.entries - in the longest log
+ * @param options.entries - the length of the longest log
  */
 export function livenessBounds(parts: {
   readonly profile: SimProfile;
@@ -71,23 +69,23 @@ function spreadOf({ minNs, maxNs }: RangeNs): number {
   return maxNs - minNs;
 }
 
-/** What became of a cluster after the last heal. */
+/** The measured recovery of a cluster after the last heal. */
 export interface LivenessProof {
   readonly bounds: LivenessBounds;
-  /** Until a quorum followed a leader, and from then on until a command was answered. */
+  /**
+   * The time until a quorum followed a leader. `progressNs` is the further time until a command
+   * succeeded.
+   */
   readonly leaderNs: number;
   readonly progressNs: number;
 }
 
 /**
- * Asks for liveness: after the last heal a leader is elected, and a new command is committed and
- * answered, and read again, each within its bound of simulated time. Waits for it, and writes to the key
- * `liveness` until one write is acknowledged and a read answered. Where damaged disks leave less than a
- * quorum nothing can be asked.
+ * Checks that after the last heal a leader is elected and a write and a read of the key `liveness`
+ * succeed, each within its bound of simulated time. A missed bound ends the run with
+ * `liveness-leader` or `liveness-progress`.
  *
- * Ends the run with a violation of `liveness-leader` or `liveness-progress` when a bound is missed.
- *
- * @returns undefined when nothing could be asked
+ * @returns undefined if damaged disks leave no quorum, in which case nothing is checked
  */
 export async function proveLiveness(
   sim: Simulation,
@@ -121,7 +119,7 @@ export async function proveLiveness(
   return { bounds, leaderNs, progressNs };
 }
 
-/** @returns after how long it was so; undefined when the bound was missed */
+/** Polls a condition. Returns the time until it held, or undefined if the bound was missed. */
 async function until(
   sim: Simulation,
   boundNs: number,
@@ -135,7 +133,7 @@ async function until(
   }
 }
 
-/** True when a voter takes part that can exchange messages with a quorum of those who do. */
+/** Returns whether some serving voter can exchange messages with a quorum of serving voters. */
 export function isQuorumConnected(cluster: SimCluster): boolean {
   const { configuration, network } = cluster;
   const voters = allVoters(configuration).filter((node) => cluster.node(node).isServing);
@@ -148,7 +146,7 @@ export function isQuorumConnected(cluster: SimCluster): boolean {
   );
 }
 
-/** Who leads in the highest term, by the word of a quorum of its configuration. */
+/** Returns the leader of the highest term if a quorum of its configuration follows it. */
 export function followedLeader(cluster: SimCluster): NodeId | undefined {
   const statuses = cluster.statuses();
   const { leader } = cluster;
@@ -186,8 +184,7 @@ function stuck(
     invariant: 'liveness-progress',
     section: 'Raft §5.3, §5.4.2, §8',
     sentence:
-      `${leader ?? 'nobody'} leads, but of ${asked} commands none was committed and answered within ` +
-      `${seconds(boundNs)}, ${seconds(atNs - healedNs)} after the last heal (${standings(cluster)})`,
+      `${leader ?? 'no node'} leads, but none of ${asked} commands was committed and ` + `acknowledged within ${seconds(boundNs)}, ${seconds(atNs - healedNs)} after the last ` + `heal (${standings(cluster)})`,
     atNs,
     nodes: ids(cluster.nodes),
   };
@@ -197,7 +194,7 @@ function ids(names: readonly Name[]): readonly NodeId[] {
   return names.map((name) => nodeId(name));
 }
 
-/** What each node says of itself: role, term, commit index. */
+/** Describes each node's role, term and commit index. */
 export function standings(cluster: SimCluster): string {
   const statuses = new Map(cluster.statuses().map((status) => [String(status.id), status]));
   return cluster.nodes

@@ -8,7 +8,7 @@ import type { Simulation } from '../simulation.ts';
 import { QUICK_RESTARTS } from '../testing/plain-profile.ts';
 import { smallCluster } from '../testing/small-cluster.ts';
 
-/** @returns the cluster, when nothing was missed */
+/** Runs a liveness check and returns the cluster if it passes. */
 async function ask(
   what: (sim: Simulation, cluster: SimCluster) => Promise<void>,
   { size, rules }: { readonly size: number; readonly rules?: Partial<Rules> },
@@ -18,14 +18,14 @@ async function ask(
   return play(async () => {
     await sim.sleep(2 * SECOND);
     await what(sim, cluster);
-    // The run ends with the event in which something was missed.
+    // Let one more event pass, so that a reported violation ends the run.
     await sim.sleep(1);
     return cluster;
   });
 }
 
 test.each([3, 5])(
-  'a quorum of %i nodes serves while a change is asked for that it cannot decide (§6)',
+  'a quorum of %i nodes keeps serving when a change without a live majority is requested (§6)',
   async (size) => {
     const cluster = await ask(proveLivenessDuringChange, { size });
     expect(cluster.configuration.voters).toHaveLength(size);
@@ -33,23 +33,23 @@ test.each([3, 5])(
   },
 );
 
-test('a change that is begun though nobody can decide it ends all service (§6)', async () => {
+test('starting a change without a live majority violates liveness-leader (§6)', async () => {
   const asked = ask(proveLivenessDuringChange, { size: 3, rules: { canDecide: () => true } });
   await expect(asked).rejects.toMatchObject({ violation: { invariant: 'liveness-leader' } });
 });
 
-test('a busy leader hands over, and leaves, before anybody misses one (thesis §3.10, §4.2.2)', async () => {
+test('a leader under load transfers leadership and leaves within an election timeout (thesis §3.10, §4.2.2)', async () => {
   const { configuration, leader } = await ask(proveHandOver, { size: 4 });
   expect(configuration.voters).toHaveLength(3);
   expect(configuration.voters).toContain(leader);
 });
 
-test('a leader that goes on appending until it leaves is missed', async () => {
+test('a leader that keeps appending while it leaves violates liveness-hand-over', async () => {
   const asked = ask(proveHandOver, { size: 4, rules: { mayAppendCommands: () => true } });
   await expect(asked).rejects.toMatchObject({ violation: { invariant: 'liveness-hand-over' } });
 });
 
-test('nothing is asked where messages and disks take as long as patience lasts', () => {
+test('there is no transfer bound if network and disk latency exceed the election timeout', () => {
   const sync = { minNs: 0, maxNs: SECOND };
   expect(handOverBoundNs(QUICK_RESTARTS)).toBeGreaterThan(0);
   const slow = { ...QUICK_RESTARTS, disk: { ...QUICK_RESTARTS.disk, sync } };

@@ -6,9 +6,9 @@ import { followedLeader, proveLiveness } from './liveness.ts';
 import type { Simulation } from '../simulation.ts';
 
 /**
- * Asks for liveness while a minority is down and somebody wants a change that only those could decide: an
- * operator names the wrong nodes. Whoever is up is a quorum, and must go on serving (Raft §6; etcd checks
- * so too). Who is down runs again when this resolves.
+ * Checks liveness while a minority is down and an operator requests a configuration that has no
+ * live majority. The running quorum must keep serving (Raft §6; etcd has the same check). The
+ * stopped nodes are restarted afterwards.
  */
 export async function proveLivenessDuringChange(
   sim: Simulation,
@@ -25,14 +25,14 @@ export async function proveLivenessDuringChange(
   }
   if (down.length === 0) return;
   for (const node of down) cluster.node(node).stop({ type: 'killed' });
-  // Half of these: no majority.
+  // Only half of these voters are up, which is not a majority.
   const wished = [...down, ...living.slice(0, down.length)];
   await ask(sim, cluster, { via: leader, voters: wished });
   await proveLiveness(sim, cluster);
   for (const node of down) cluster.node(node).start();
 }
 
-/** Until it is answered, or would have begun. */
+/** Requests a change and waits until it is answered or has had time to start. */
 async function ask(
   sim: Simulation,
   cluster: SimCluster,

@@ -22,7 +22,7 @@ async function ask(
   return play(async () => {
     await sim.sleep(SECOND);
     await what(sim, cluster);
-    // The run ends with the event in which something was missed.
+    // Let one more event pass, so that a reported violation ends the run.
     await sim.sleep(1);
     return cluster;
   });
@@ -31,12 +31,12 @@ async function ask(
 const forSeconds = (sim: Simulation, cluster: SimCluster): Promise<void> =>
   proveSteadiness(sim, cluster, 5 * SECOND);
 
-test('who leads, leads on where nothing is wrong (thesis §6.2)', async () => {
+test('a leader stays in office while there are no faults (thesis §6.2)', async () => {
   await expect(ask({}, forSeconds)).resolves.toBeInstanceOf(SimCluster);
 });
 
-test('a leader that gives up by itself is not steady', async () => {
-  // An answer may take longer than that.
+test('a leader that steps down without cause violates liveness-steady', async () => {
+  // A response can take longer than this limit.
   const mustStepDown: Rules['mustStepDown'] = ({ nowNs, quorumHeardNs }) =>
     nowNs - quorumHeardNs >= 8 * MILLISECOND;
   const asked = ask({ mustStepDown }, async (sim, cluster) => {
@@ -46,7 +46,7 @@ test('a leader that gives up by itself is not steady', async () => {
   await expect(asked).rejects.toMatchObject({ violation: { invariant: 'liveness-steady' } });
 });
 
-test('nothing is asked where heartbeats may come late, or anybody may stand', () => {
+test('a profile with late heartbeats, no PreVote or no CheckQuorum does not guarantee a stable leader', () => {
   expect(isSteady(QUICK_RESTARTS)).toBe(true);
   const slow = { minNs: SECOND, maxNs: SECOND };
   expect(isSteady({ ...QUICK_RESTARTS, latency: slow })).toBe(false);
@@ -56,12 +56,12 @@ test('nothing is asked where heartbeats may come late, or anybody may stand', ()
   }
 });
 
-test('a quorum serves without its leader, which is there again afterwards', async () => {
+test('the remaining quorum serves while the leader is down, and the leader is restarted afterwards', async () => {
   const cluster = await ask({}, proveLivenessWithoutLeader);
   expect(cluster.nodes.filter((node) => !cluster.node(node).isUp())).toEqual([]);
 });
 
-test('what needs everybody is found while one is down', async () => {
+test('a commit or read rule that needs all nodes violates liveness-progress while one is down', async () => {
   const leaderCommitIndex: Rules['leaderCommitIndex'] = ({
     configuration,
     matchIndex,

@@ -6,9 +6,9 @@ import type { SimProfile } from '../profile.ts';
 import type { Simulation } from '../simulation.ts';
 
 /**
- * Whether heartbeats, and their answers, come in time whatever is drawn: two of each fit into the shortest
- * election timeout of the fastest clock. Without PreVote and CheckQuorum whoever was removed may stand, and
- * be listened to (thesis §4.2.3).
+ * Returns whether the profile guarantees a stable leader: two heartbeat round trips always fit into
+ * the shortest election timeout on the fastest clock. PreVote and CheckQuorum are required, or a
+ * removed node could disrupt the cluster (thesis §4.2.3).
  */
 export function isSteady({ node, latency, turnNs, disk, driftPpmMax = 0 }: SimProfile): boolean {
   const { heartbeatIntervalNs, preVote = true, checkQuorum = true } = node;
@@ -20,9 +20,9 @@ export function isSteady({ node, latency, turnNs, disk, driftPpmMax = 0 }: SimPr
 }
 
 /**
- * Asks, where nothing is wrong, that whoever leads leads on: each election costs clients what an election
- * timeout lasts. Ends the run with a violation of `liveness-steady` when another term begins within
- * `forNs`. Where members change meanwhile nothing is asked: a leader may leave.
+ * Checks that the leader stays in office for `forNs` without faults, since each election costs
+ * clients an election timeout. A new term ends the run with `liveness-steady`. The check is skipped
+ * if the membership changes, because a leader may then leave.
  */
 export async function proveSteadiness(
   sim: Simulation,
@@ -36,13 +36,12 @@ export async function proveSteadiness(
   if (cluster.configuration !== configuration || configuration.outgoing.length > 0) return;
   const after = leadershipOf(cluster);
   if (after?.term === before.term) return;
-  const now = after === undefined ? 'nobody leads' : `${after.node} leads term ${after.term}`;
+  const now = after === undefined ? 'there is no leader' : `${after.node} leads term ${after.term}`;
   missed(sim, {
     invariant: 'liveness-steady',
     section: 'thesis §4.2.3, §6.2, §9.6',
     sentence:
-      `${before.node} led term ${before.term}, nothing was wrong for ${(forNs / 1e9).toFixed(1)} s, ` +
-      `and ${now} (${standings(cluster)})`,
+      `${before.node} led term ${before.term}, but after ${(forNs / 1e9).toFixed(1)} s ` + `without faults ${now} (${standings(cluster)})`,
     atNs: sim.now(),
     nodes: [before.node],
   });
@@ -53,13 +52,13 @@ function leadershipOf(
 ): { readonly node: NodeId; readonly term: number } | undefined {
   const node = followedLeader(cluster);
   if (node === undefined) return undefined;
-  const { term } = defined(cluster.node(node).status(), 'whoever leads runs');
+  const { term } = defined(cluster.node(node).status(), 'the leader is running');
   return { node, term };
 }
 
 /**
- * Asks for liveness while the leader is down, where the others are a quorum: what a cluster is for. The
- * leader runs again when this resolves.
+ * Checks liveness while the leader is down, provided that the other nodes are a quorum. The leader
+ * is restarted afterwards.
  */
 export async function proveLivenessWithoutLeader(
   sim: Simulation,

@@ -10,17 +10,17 @@ import type { SimProfile } from '../profile.ts';
 import type { Simulation } from '../simulation.ts';
 import { isSteady } from './steadiness.ts';
 
-/** They write all the time: there is always something that is not everywhere yet. */
+/** Enough writers that some entry is always unreplicated. */
 const WRITERS = 12;
-/** What was asked for and did not begin by then was refused; in election timeouts. */
+/** A transfer that has not started within this many election timeouts counts as rejected. */
 const ELECTIONS_MAX = 4;
 
 /**
- * How long nobody may lead when a leader leaves. Who hears of it from nobody waits for an election timeout;
- * a successor that is asked to stand needs three messages, and its vote and those of others on their disks,
- * each behind what is written there already (thesis §3.10).
+ * Returns how long the cluster may be leaderless when a leader leaves: one election timeout. A
+ * transfer is faster, needing three messages and two rounds of vote syncs, each queued behind a
+ * pending sync (thesis §3.10).
  *
- * @returns undefined where one takes as long as the other
+ * @returns undefined if a transfer may take as long as an election timeout
  */
 export function handOverBoundNs({
   latency,
@@ -37,9 +37,8 @@ export function handOverBoundNs({
 }
 
 /**
- * Asks for another leader while clients write, and then asks that one to leave the cluster: each time
- * somebody must lead before anybody's patience ends, since clients wait meanwhile. Ends the run with a
- * violation of `liveness-hand-over` when nobody does.
+ * Transfers leadership under load and then removes the new leader from the cluster. Each time, a
+ * successor must lead within an election timeout, or the run ends with `liveness-hand-over`.
  */
 export async function proveHandOver(sim: Simulation, cluster: SimCluster): Promise<void> {
   const { profile } = cluster;
@@ -58,7 +57,7 @@ export async function proveHandOver(sim: Simulation, cluster: SimCluster): Promi
   await Promise.all(writers);
 }
 
-/** @returns false when it cannot be asked for */
+/** Makes the leader give up its leadership. Returns false if that is not possible now. */
 type HandOver = (sim: Simulation, cluster: SimCluster, leader: NodeId) => boolean;
 
 const transfer: HandOver = (_, cluster, leader) => {
@@ -89,9 +88,9 @@ async function write(
   const deadlineNs = 2 * profile.clientLatency.maxNs + profile.node.requestTimeoutNs;
   const pauses = sim.random(`hand over/${writer}`);
   for (let written = 0; !work.isOver; written++) {
-    // Or all of them would write and wait together.
+    // A random pause keeps the writers from running in lockstep.
     await sim.sleep(pauses.integer(1, profile.latency.maxNs));
-    // Whoever leads: elsewhere a write would wait for its way there.
+    // Write directly to the leader, since forwarding would delay the write.
     const leading = nodes.find((node) => String(node) === cluster.leader);
     const via = defined(leading ?? nodes[0], 'a cluster has a node');
     await using client = cluster.connect(via, `hand over/${writer}/${written}`);
@@ -111,7 +110,7 @@ async function watch(
 ): Promise<void> {
   const stepNs = Math.ceil(boundNs / 100);
   while (cluster.leader === leader) {
-    // It was refused.
+    // The request was rejected.
     if (sim.now() >= untilNs) return;
     await sim.sleep(stepNs);
   }
@@ -122,8 +121,7 @@ async function watch(
         invariant: 'liveness-hand-over',
         section: 'thesis §3.10, §4.2.2',
         sentence:
-          `${leader} gave up its leadership while clients wrote, and nobody led for ${(boundNs / SECOND).toFixed(3)} s, ` +
-          `as if nobody had been asked to take over (${standings(cluster)})`,
+          `${leader} gave up its leadership under load, and there was no leader for ` + `${(boundNs / SECOND).toFixed(3)} s, as if no transfer had taken place ` + `(${standings(cluster)})`,
         atNs: sim.now(),
         nodes: [leader],
       });

@@ -3,78 +3,80 @@ import type { Simulation } from '../simulation.ts';
 
 export interface ConnectionParts {
   readonly sim: Simulation;
-  /** When a message arrives that sets out now, by the latency of the link. */
+  /** Draws the arrival time of a message that is sent now. */
   readonly flightNs: () => number;
   readonly enter: (crossing: Crossing) => void;
   readonly deliver: (bytes: Uint8Array) => void;
-  /** A message came for a process that does not know the connection. */
+  /** Called when a message arrives for a connection that the receiver does not know. */
   readonly refused: (message: Message) => void;
   readonly happened: (kind: MessageHappening, message: Uint8Array) => void;
-  /** Its sender is gone, and all that it sent has come to its end. */
+  /** Called when the sender is gone and no message is left in flight. */
   readonly isOver: (connection: SimConnection) => void;
 }
 
 export type MessageHappening = 'message-held' | 'message-overtaken' | 'message-dropped';
 
 /**
- * One connection, from the side of the network: bytes go one way, in order, each once, and end with
- * it. (Where a link has troubles, its messages are less fortunate: `link-trouble.ts`.)
+ * A simulated one-way TCP connection. It delivers messages in order and once each until it ends.
+ * `link-trouble.ts` adds loss, duplication and reordering.
  */
 export class SimConnection {
-  readonly #parts: ConnectionParts;
-  /** The process that accepted it is there, and it was not reset. */
+  readonly #options: ConnectionParts;
+  /** Whether the accepting process is alive and the connection has not been reset. */
   isReceiving = true;
-  /** The sender knows that it is over. */
+  /** Whether the sender knows that the connection is closed. */
   isBroken = false;
   isResetUnderWay = false;
   isGivenUp = false;
   endsAtHeal = false;
   #sender: 'up' | 'down' | 'off' = 'up';
   #sent = 0;
-  /** The highest number that has arrived. */
+  /** The highest message number that has arrived. */
   #arrived = 0;
   #lastNs = 0;
   #underWay = 0;
   #unacknowledgedBytes = 0;
-  /** Since when the kernels take nothing more: nothing was acknowledged since. */
+  /** The time since which the send buffer has been full without any acknowledgement. */
   #fullSinceNs = Infinity;
 
   constructor(parts: ConnectionParts) {
-    this.#parts = parts;
+    this.#options = parts;
   }
 
-  /** Something was sent of which no kernel has said that it came. */
+  /** Whether some sent bytes have not been acknowledged. */
   get isUnacknowledged(): boolean {
     return this.#unacknowledgedBytes > 0;
   }
 
-  /** For how long it has taken nothing, when more waits than the kernels hold. */
+  /** Returns how long the send buffer has been full, or 0 if it has space. */
   stalledForNs(nowNs: number, bufferBytes: number): number {
     if (this.#unacknowledgedBytes <= bufferBytes) return 0;
     if (this.#fullSinceNs === Infinity) this.#fullSinceNs = nowNs;
     return nowNs - this.#fullSinceNs;
   }
 
-  /** @param lateNs - it may be overtaken, and arrives so much later; undefined: it keeps its place */
+  /** @param lateNs - an extra delay that lets later messages overtake; undefined keeps the order */
   send(bytes: Uint8Array, lateNs: number | undefined): void {
     this.#sent += 1;
     this.#launch(new Message(this, bytes, this.#sent, lateNs));
   }
 
-  /** What was sent last, once more. */
+  /** Sends a duplicate of the last message. */
   sendCopy(bytes: Uint8Array, lateNs: number): void {
     this.#launch(new Message(this, bytes, this.#sent, lateNs));
   }
 
-  /** @param isOff - the machine, too: what a cut holds will not be sent again */
+  /**
+   * @param isOff - whether the machine lost power, so that held messages are never retransmitted
+   */
   senderLeft(isOff: boolean): void {
     this.#sender = isOff ? 'off' : 'down';
-    if (this.#underWay === 0) this.#parts.isOver(this);
+    if (this.#underWay === 0) this.#options.isOver(this);
   }
 
-  /** For its messages: see `Crossing`. */
+  /** Draws the arrival time of a message. See `Packet`. */
   arrivalNs(lateNs: number | undefined): number {
-    const flightNs = this.#parts.flightNs();
+    const flightNs = this.#options.flightNs();
     if (lateNs !== undefined) return flightNs + lateNs;
     this.#lastNs = Math.max(this.#lastNs, flightNs);
     return this.#lastNs;
@@ -86,25 +88,25 @@ export class SimConnection {
     if (isTaken) {
       this.#unacknowledgedBytes -= bytes.length;
       this.#fullSinceNs = Infinity;
-      if (number < this.#arrived) this.#parts.happened('message-overtaken', bytes);
+      if (number < this.#arrived) this.#options.happened('message-overtaken', bytes);
       this.#arrived = Math.max(this.#arrived, number);
-      this.#parts.deliver(bytes);
+      this.#options.deliver(bytes);
     } else {
-      this.#parts.happened('message-dropped', bytes);
-      if (!this.isBroken) this.#parts.refused(message);
+      this.#options.happened('message-dropped', bytes);
+      if (!this.isBroken) this.#options.refused(message);
     }
     this.#ended();
     return isTaken;
   }
 
-  /** A cut makes a message wait; the kernel that would send it again must be there. */
+  /** Holds a message at a cut link. It is dropped if the sender has no power to retransmit it. */
   hold(message: Message): boolean {
     const { bytes } = message;
     if (this.#sender !== 'off') {
-      this.#parts.happened('message-held', bytes);
+      this.#options.happened('message-held', bytes);
       return true;
     }
-    this.#parts.happened('message-dropped', bytes);
+    this.#options.happened('message-dropped', bytes);
     this.#ended();
     return false;
   }
@@ -116,19 +118,19 @@ export class SimConnection {
   #launch(message: Message): void {
     this.#underWay += 1;
     this.#unacknowledgedBytes += message.size;
-    this.#parts.enter(message);
+    this.#options.enter(message);
   }
 
   #ended(): void {
     this.#underWay -= 1;
-    if (this.#underWay === 0 && this.#sender !== 'up') this.#parts.isOver(this);
+    if (this.#underWay === 0 && this.#sender !== 'up') this.#options.isOver(this);
   }
 }
 
 export class Message implements Crossing {
   readonly connection: SimConnection;
   readonly bytes: Uint8Array;
-  /** Its place on the connection, from 1. */
+  /** The sequence number on the connection, starting at 1. */
   readonly number: number;
   readonly #lateNs: number | undefined;
   #isHeld = false;
@@ -149,7 +151,7 @@ export class Message implements Crossing {
     return this.bytes.length;
   }
 
-  /** It was held, and the machine that would have sent it again lost its power meanwhile. */
+  /** Whether the message was held and its sender lost power before it could retransmit. */
   get isForsaken(): boolean {
     return this.#isHeld && this.connection.isSenderOff;
   }
@@ -168,7 +170,7 @@ export class Message implements Crossing {
   }
 }
 
-/** A sign between kernels: a connection is asked for, accepted, refused, reset. */
+/** A TCP control packet that opens, accepts, refuses or resets a connection. */
 export class Sign implements Crossing {
   readonly size = 0;
   readonly #flightNs: () => number;

@@ -4,12 +4,13 @@ import type { Link } from './link.ts';
 import type { Simulation } from '../simulation.ts';
 
 /**
- * What may be done to links, as in a real cluster: all of it in force when the promise settles.
+ * Creates the link control of a simulated cluster. Each fault is in effect when its promise
+ * settles.
  *
- * @param link - throws InvariantError when there is none
+ * @param link - looks up a link; throws InvariantError if it does not exist
  */
 export function controlOf(sim: Simulation, link: (from: string, to: string) => Link): LinkControl {
-  /** What ends each fault that is in force, in the order of their beginnings. */
+  /** The heal function of each active fault, in injection order. */
   const heals = new Set<() => void>();
   const named = (names: readonly Name[]): readonly Link[] =>
     names.map(({ from, to }) => link(from, to));
@@ -31,7 +32,7 @@ export function controlOf(sim: Simulation, link: (from: string, to: string) => L
     },
     async slow(names, delay) {
       const some = named(names);
-      // A delay is known by its identity: this one is this fault's own.
+      // Delays are identified by object identity, so each fault needs its own copy.
       const own = { ...delay };
       for (const one of some) one.gate.slow(own);
       return begun(() => some.forEach((one) => one.gate.hurry(own)));

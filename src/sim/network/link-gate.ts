@@ -3,43 +3,43 @@ import { assert } from '../../lib/assert.ts';
 import type { Random } from '../../lib/prng.ts';
 import type { Simulation } from '../simulation.ts';
 
-/** One thing on its way over a link: a message, or a sign that a connection begins or ends. */
+/** A message or a control packet in flight on a link. */
 export interface Crossing {
-  /** 0 for signs. */
+  /** The payload size, which is 0 for control packets. */
   readonly size: number;
-  /** The instant at which it arrives when it sets out now. */
+  /** Draws the arrival time for a packet that is sent now. */
   arrivalNs(): number;
-  /** @returns whether anybody took it */
+  /** Delivers the packet and returns whether it was accepted. */
   arrive(): boolean;
-  /** A cut makes it wait. @returns false when nobody would send it again: then it is gone */
+  /** Called when a cut holds the packet. Returns false if the packet is dropped instead. */
   hold(): boolean;
 }
 
 interface Waiting {
   readonly crossing: Crossing;
   dueNs: number;
-  /** False for what the end of a delay let go before its time. */
+  /** False if the packet was released early because the delay ended. */
   isDelayed: boolean;
 }
 
 /**
- * Whether a link lets anything through, and how slowly; and its books. What enters waits as long as
- * the link is slow, then travels, and is held at the far end while the link is cut. So nothing
- * crosses a cut, not even what was under way when it came.
+ * Applies the delays and cuts of a link and counts its traffic. A packet first waits for the delay,
+ * then travels, and is held at the far end while the link is cut. Thus nothing crosses a cut, not
+ * even packets already in flight.
  */
 export class LinkGate {
   readonly #sim: Simulation;
   readonly #random: Random;
-  /** How many cuts hold it. */
+  /** The number of active cuts. */
   #cuts = 0;
   readonly #delays = new Set<LinkDelay>();
-  /** The longest of them. */
+  /** The longest active delay. */
   #delay: LinkDelay | undefined;
-  /** What a slow link keeps, in the order of its coming. */
+  /** The delayed packets, in arrival order. */
   #waiting: Waiting[] = [];
   #pumpsAtNs = Infinity;
   #held: { readonly crossing: Crossing; readonly isDelayed: boolean }[] = [];
-  readonly #books = {
+  readonly #counters = {
     forwardedBytes: 0,
     heldBytes: 0,
     delayedBytes: 0,
@@ -58,11 +58,11 @@ export class LinkGate {
   }
 
   get traffic(): LinkTraffic {
-    return { ...this.#books };
+    return { ...this.#counters };
   }
 
   count(what: 'connections' | 'resets'): void {
-    this.#books[what] += 1;
+    this.#counters[what] += 1;
   }
 
   enter(crossing: Crossing): void {
@@ -78,12 +78,12 @@ export class LinkGate {
   }
 
   /**
-   * Takes one cut back. After the last one what was held goes on, at once and in order.
+   * Removes one cut. After the last one, held packets are delivered immediately and in order.
    *
-   * @param beforeRelease - called when it is open again, before anything is let go
+   * @param beforeRelease - called after the link opens and before any packet is released
    */
   heal(beforeRelease: () => void): void {
-    assert(this.#cuts > 0, 'only a link that is cut is healed');
+    assert(this.#cuts > 0, 'only a cut link can be healed');
     this.#cuts -= 1;
     if (!this.isOpen) return;
     beforeRelease();
@@ -92,13 +92,13 @@ export class LinkGate {
     for (const { crossing, isDelayed } of held) this.#pass(crossing, isDelayed);
   }
 
-  /** @param delay - known by its identity */
+  /** @param delay - identified by object identity */
   slow(delay: LinkDelay): void {
     this.#delays.add(delay);
     this.#delay = longest(this.#delays);
   }
 
-  /** Takes that very delay back: nothing waits longer than what arrives now. */
+  /** Removes a delay. Waiting packets are then due no later than a newly sent one. */
   hurry(delay: LinkDelay): void {
     this.#delays.delete(delay);
     this.#delay = longest(this.#delays);
@@ -119,7 +119,7 @@ export class LinkGate {
     return nowNs + delayNs + this.#random.integer(-jitterNs, jitterNs);
   }
 
-  /** The first in line goes when its time has come, and nobody before the one ahead of it. */
+  /** Releases the waiting packets that are due, in order. */
   #pump(): void {
     const nowNs = this.#sim.now();
     let gone = 0;
@@ -143,15 +143,15 @@ export class LinkGate {
     this.#sim.at(crossing.arrivalNs(), () => {
       if (this.isOpen) return this.#pass(crossing, isDelayed);
       if (!crossing.hold()) return;
-      this.#books.heldBytes += crossing.size;
+      this.#counters.heldBytes += crossing.size;
       this.#held.push({ crossing, isDelayed });
     });
   }
 
   #pass(crossing: Crossing, isDelayed: boolean): void {
     if (!crossing.arrive()) return;
-    this.#books.forwardedBytes += crossing.size;
-    if (isDelayed) this.#books.delayedBytes += crossing.size;
+    this.#counters.forwardedBytes += crossing.size;
+    if (isDelayed) this.#counters.delayedBytes += crossing.size;
   }
 }
 

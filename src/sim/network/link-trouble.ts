@@ -1,35 +1,35 @@
 import type { Random } from '../../lib/prng.ts';
 
 /**
- * What may happen to each message of a link, by chance. Raft's own messages may be lost, arrive twice
- * and be overtaken; requests that a follower hands to its leader, and their answers, never arrive
- * twice (`Network` of the driver's ports).
+ * Random per-message faults on a link. Raft messages may be lost, duplicated and reordered.
+ * Forwarded client requests and their responses are never duplicated, as the driver's `Network`
+ * port guarantees.
  */
 export interface MessageTrouble {
-  /** Probabilities from 0 to 1, for each message. */
+  /** The three rates are per-message probabilities from 0 to 1. */
   readonly lossRate: number;
   readonly duplicateRate: number;
   readonly reorderRate: number;
-  /** How much later a message that may be overtaken, or its second copy, arrives at most; nanoseconds. */
+  /** The maximum extra delay of a reordered message or a duplicate. */
   readonly lateNsMax: number;
 }
 
-/** What was drawn for one message. */
+/** The faults drawn for one message. */
 export interface Fate {
   readonly isLost: boolean;
-  /** How much later a second copy arrives; undefined when there is none. */
+  /** The extra delay of the duplicate, or undefined if there is none. */
   readonly copyLateNs: number | undefined;
-  /** How much later it arrives itself, overtaken by what follows; undefined when it keeps its place. */
+  /** The extra delay of a reordered message, or undefined if it stays in order. */
   readonly lateNs: number | undefined;
 }
 
 const NOTHING: Fate = { isLost: false, copyLateNs: undefined, lateNs: undefined };
 
-/** The troubles of one link that are on, each with a stream of its own. */
+/** The active message faults of one link, each with its own PRNG stream. */
 export class LinkTroubles {
   readonly #troubles = new Map<MessageTrouble, Random>();
 
-  /** @returns what ends it */
+  /** Adds a fault and returns a function that removes it. */
   add(trouble: MessageTrouble, random: Random): () => void {
     const own = { ...trouble };
     this.#troubles.set(own, random);
@@ -40,7 +40,7 @@ export class LinkTroubles {
     if (this.#troubles.size === 0) return NOTHING;
     let fate = NOTHING;
     for (const [{ lossRate, duplicateRate, reorderRate, lateNsMax }, random] of this.#troubles) {
-      // As many draws for each message, whatever comes out.
+      // Draw the same count of numbers for every message, whatever the outcome.
       const isLost = random.float() < lossRate;
       const isDuplicated = random.float() < duplicateRate && mayArriveTwice;
       const isReordered = random.float() < reorderRate;

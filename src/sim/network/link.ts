@@ -10,35 +10,47 @@ import type { Happening } from '../observer.ts';
 import type { RangeNs } from '../profile.ts';
 import type { Simulation } from '../simulation.ts';
 
-/** As in the real transport. */
+/** These timings match the real transport. */
 const BACKOFF_NS = { first: 20 * MILLISECOND, max: 500 * MILLISECOND };
 const LASTING_NS = SECOND;
 const DIAL_TIMEOUT_NS = SECOND;
 const STALL_TIMEOUT_NS = 5 * SECOND;
-/** Until the kernel sends again what nobody acknowledged, and may learn that its peer forgot it. */
+/**
+ * The longest time until the kernel retransmits unacknowledged data, and so discovers a half-open
+ * connection.
+ */
 const RETRANSMIT_NS_MAX = SECOND;
-/** Until a link that is open again has a connection that delivers, whatever became of the last one. */
+/**
+ * The longest time until a healed link has a working connection, whatever the state of the previous
+ * one.
+ */
 export const RECONNECT_NS_MAX: number =
   STALL_TIMEOUT_NS + RETRANSMIT_NS_MAX + DIAL_TIMEOUT_NS + 2 * BACKOFF_NS.max;
 
-/** What the network knows of a node. */
+/** The network's interface to a node. */
 export interface Endpoint {
   readonly node: NodeId;
-  /** `off`: the machine has no power, and its kernel tells nobody. `down`: the process is not there. */
+  /**
+   * `down` means that the process is gone. `off` means that the machine has no power and sends no
+   * resets.
+   */
   readonly state: 'up' | 'down' | 'off';
   receive(from: NodeId, bytes: Uint8Array): void;
-  /** What was sent to this peer lately may be lost. */
+  /** Called when the connection to `peer` is lost, possibly along with recent messages. */
   disconnected(peer: NodeId): void;
-  /** Runs it when the process runs: later while it is stopped, never when it ends before. */
+  /**
+   * Runs `act` in the node's process. It is deferred while the process is paused and dropped if the
+   * process dies.
+   */
   whenRunning(act: () => void): void;
 }
 
 export interface LinkParts {
   readonly sim: Simulation;
   readonly latency: RangeNs;
-  /** What kernels take for a connection that delivers nothing; bytes. */
+  /** The bytes that a blocked connection can buffer. */
   readonly bufferBytes: number;
-  /** Draws of this link only. */
+  /** The PRNG stream of this link. */
   readonly random: Random;
   readonly from: Endpoint;
   readonly to: Endpoint;
@@ -46,37 +58,37 @@ export interface LinkParts {
 }
 
 /**
- * One directed link: the connection that `from` dials to send to `to`, dialled again whenever it is
- * lost, as the real transport does it; and what is still under way on connections before it.
+ * A directed link. `from` dials a connection to `to` and redials whenever it is lost, like the real
+ * transport. The link also carries the packets still in flight on earlier connections.
  */
 export class Link {
   readonly gate: LinkGate;
   readonly troubles: LinkTroubles = new LinkTroubles();
-  readonly #parts: LinkParts;
+  readonly #options: LinkParts;
   readonly #latency: Random;
   readonly #dials: Random;
-  /** Of those connections that `to` has accepted and that are not over. */
+  /** The connections that `to` has accepted and that have not ended. */
   readonly #connections = new Set<SimConnection>();
-  /** On which `from` sends. */
+  /** The connection on which `from` currently sends. */
   #outgoing: SimConnection | undefined;
   #connectedAtNs = 0;
-  /** Signs and timers of earlier dials mean nothing. */
+  /** The number of the current dial. Packets and timers of earlier dials are ignored. */
   #dial = 0;
   #backoffNs = BACKOFF_NS.first;
 
   constructor(parts: LinkParts) {
-    this.#parts = parts;
+    this.#options = parts;
     this.#latency = parts.random.fork('latency');
     this.#dials = parts.random.fork('dials');
     this.gate = new LinkGate(parts.sim, parts.random.fork('jitter'));
   }
 
   get from(): NodeId {
-    return this.#parts.from.node;
+    return this.#options.from.node;
   }
 
   get to(): NodeId {
-    return this.#parts.to.node;
+    return this.#options.to.node;
   }
 
   get isConnected(): boolean {
@@ -87,62 +99,68 @@ export class Link {
     return this.gate.traffic;
   }
 
-  /** `from` begins to dial. */
+  /** Starts dialling. */
   open(): void {
     this.#backoffNs = BACKOFF_NS.first;
     this.#dialNow();
   }
 
-  /** The process of `from` is gone. What its kernel has goes on its way; without power, what has left. */
+  /**
+   * Handles the death of the sender. Its kernel still sends buffered data, unless the machine lost
+   * power.
+   */
   senderLeft(): void {
     this.#dial += 1;
     this.#outgoing = undefined;
-    const isOff = this.#parts.from.state === 'off';
+    const isOff = this.#options.from.state === 'off';
     for (const connection of this.#connections) connection.senderLeft(isOff);
   }
 
-  /** The process of `to` is gone: its kernel says so, unless it has no power. */
+  /**
+   * Handles the death of the receiver. Its kernel resets the connections, unless the machine lost
+   * power.
+   */
   receiverLeft(): void {
-    const isOff = this.#parts.to.state === 'off';
+    const isOff = this.#options.to.state === 'off';
     for (const connection of this.#connections) {
       if (!connection.isReceiving) continue;
       connection.isReceiving = false;
-      if (isOff) this.#tell('connection-half-open', this.from, `to ${this.to}`);
-      else this.#sayReset(connection);
+      if (isOff) this.#emit('connection-half-open', this.from, `to ${this.to}`);
+      else this.#sendReset(connection);
     }
   }
 
-  /** The machine of `to` runs again: it knows nothing of the connections that it had. */
+  /** Handles the restart of the receiver's machine, which no longer knows its old connections. */
   receiverIsBack(): void {
     for (const connection of this.#connections) {
       if (connection.isReceiving || !connection.isUnacknowledged) continue;
       const waitNs = this.#dials.integer(0, RETRANSMIT_NS_MAX);
-      this.#parts.sim.after(waitNs, () => this.#sayReset(connection));
+      this.#options.sim.after(waitNs, () => this.#sendReset(connection));
     }
   }
 
-  /** @returns false when it certainly was not sent */
+  /** Returns false if the message was certainly not sent. */
   send(bytes: Uint8Array): boolean {
     const connection = this.#outgoing;
     if (connection === undefined) return false;
-    const { sim, bufferBytes } = this.#parts;
+    const { sim, bufferBytes } = this.#options;
     if (connection.stalledForNs(sim.now(), bufferBytes) >= STALL_TIMEOUT_NS) {
       this.#giveUp(connection);
       return false;
     }
     const fate = this.troubles.fateOf(bytes[0] === 0);
-    if (fate.isLost) this.#tellOf('message-lost', bytes);
+    if (fate.isLost) this.#emitMessageEvent('message-lost', bytes);
     else connection.send(bytes, fate.lateNs);
     if (fate.copyLateNs === undefined) return true;
-    this.#tellOf('message-duplicated', bytes);
+    this.#emitMessageEvent('message-duplicated', bytes);
     connection.sendCopy(bytes, fate.copyLateNs);
     return true;
   }
 
   /**
-   * Ends what connections there are, both sides told; at the heal while the link is cut.
+   * Resets all connections on both sides. On a cut link, the reset happens at the heal.
    *
-   * @returns how many now
+   * @returns the number of connections reset immediately
    */
   reset(): number {
     let count = 0;
@@ -155,48 +173,48 @@ export class Link {
     return count;
   }
 
-  /** Takes one cut back. */
+  /** Removes one cut. */
   heal(): void {
     this.gate.heal(() => {
       for (const one of this.#connections) if (one.endsAtHeal) this.#end(one);
     });
   }
 
-  /** For a message: when it arrives, if it sets out now. */
+  /** Draws the arrival time of a packet that is sent now. */
   #flightNs(): number {
-    const { minNs, maxNs } = this.#parts.latency;
-    return this.#parts.sim.now() + this.#latency.integer(minNs, maxNs);
+    const { minNs, maxNs } = this.#options.latency;
+    return this.#options.sim.now() + this.#latency.integer(minNs, maxNs);
   }
 
   #dialNow(): void {
-    const { sim, to } = this.#parts;
+    const { sim, to } = this.#options;
     this.#dial += 1;
     const dial = this.#dial;
     sim.after(DIAL_TIMEOUT_NS, () => {
       if (dial !== this.#dial || this.#outgoing !== undefined) return;
-      this.#tell('dial-timed-out', this.from, `to ${this.to}`);
+      this.#emit('dial-timed-out', this.from, `to ${this.to}`);
       this.#dialFailed(dial);
     });
-    this.#sign(() => {
-      // Nobody answers, or nobody asks any more.
+    this.#sendControl(() => {
+      // The receiver has no power, or the sender has abandoned this dial.
       if (to.state === 'off' || dial !== this.#dial) return;
-      if (to.state === 'down') return this.#sign(() => this.#dialFailed(dial));
+      if (to.state === 'down') return this.#sendControl(() => this.#dialFailed(dial));
       const connection = this.#accept();
-      this.#sign(() => this.#established(dial, connection));
+      this.#sendControl(() => this.#established(dial, connection));
     });
   }
 
   #accept(): SimConnection {
-    const { sim, from, to } = this.#parts;
+    const { sim, from, to } = this.#options;
     const connection = new SimConnection({
       sim,
       flightNs: () => this.#flightNs(),
       enter: (message) => this.gate.enter(message),
       deliver: (bytes) => to.receive(from.node, bytes),
       refused: (message) => {
-        if (to.state !== 'off') this.#sayReset(message.connection);
+        if (to.state !== 'off') this.#sendReset(message.connection);
       },
-      happened: (kind, bytes) => this.#tellOf(kind, bytes),
+      happened: (kind, bytes) => this.#emitMessageEvent(kind, bytes),
       isOver: (over) => void this.#connections.delete(over),
     });
     this.#connections.add(connection);
@@ -205,16 +223,16 @@ export class Link {
 
   #established(dial: number, connection: SimConnection): void {
     if (dial !== this.#dial) {
-      // Whoever asked is gone, or gave up asking.
+      // The sender died or abandoned this dial.
       connection.isBroken = true;
       this.#connections.delete(connection);
       return;
     }
     if (connection.isBroken) return this.#dialFailed(dial);
     this.#outgoing = connection;
-    this.#connectedAtNs = this.#parts.sim.now();
+    this.#connectedAtNs = this.#options.sim.now();
     this.gate.count('connections');
-    this.#tell('connection-made', this.from, `to ${this.to}`);
+    this.#emit('connection-made', this.from, `to ${this.to}`);
   }
 
   #dialFailed(dial: number): void {
@@ -223,9 +241,11 @@ export class Link {
     this.#dialLater();
   }
 
-  /** Half of the wait is random: nodes that lost the same peer do not dial in step. */
+  /**
+   * Half of the backoff is random, so that nodes that lost the same peer do not redial in lockstep.
+   */
   #dialLater(): void {
-    const { sim, from } = this.#parts;
+    const { sim, from } = this.#options;
     const dial = this.#dial;
     const waitNs = this.#dials.integer(Math.floor(this.#backoffNs / 2), this.#backoffNs);
     this.#backoffNs = Math.min(2 * this.#backoffNs, BACKOFF_NS.max);
@@ -236,33 +256,33 @@ export class Link {
     );
   }
 
-  /** The kernel of `to` tells that of `from` that it does not know, or no longer, this connection. */
-  #sayReset(connection: SimConnection): void {
+  /** Sends a TCP reset from `to` to `from` for an unknown connection. */
+  #sendReset(connection: SimConnection): void {
     if (connection.isResetUnderWay) return;
     connection.isResetUnderWay = true;
-    this.#sign(() => this.#lost(connection));
+    this.#sendControl(() => this.#lost(connection));
   }
 
-  /** By the sender: what the other side has not got goes with it. */
+  /** Closes a stalled connection at the sender, dropping its undelivered messages. */
   #giveUp(connection: SimConnection): void {
     if (connection.isGivenUp) return;
     connection.isGivenUp = true;
     connection.isReceiving = false;
-    this.#tell('connection-stalled', this.from, `to ${this.to}`);
-    // The socket says so in an event of its own, not within the call.
-    this.#parts.sim.after(0, () => this.#lost(connection));
+    this.#emit('connection-stalled', this.from, `to ${this.to}`);
+    // A socket reports the error in a separate event, not within the send call.
+    this.#options.sim.after(0, () => this.#lost(connection));
   }
 
   #end(connection: SimConnection): void {
     connection.isReceiving = false;
     this.gate.count('resets');
-    this.#tell('connection-reset', this.from, `to ${this.to}`);
+    this.#emit('connection-reset', this.from, `to ${this.to}`);
     this.#lost(connection);
   }
 
-  /** `from` learns that this connection is over. */
+  /** Notifies `from` that the connection has ended. */
   #lost(connection: SimConnection): void {
-    const { from, sim } = this.#parts;
+    const { from, sim } = this.#options;
     if (connection.isBroken) return;
     connection.isBroken = true;
     this.#connections.delete(connection);
@@ -278,15 +298,15 @@ export class Link {
     });
   }
 
-  #sign(arrive: () => void): void {
+  #sendControl(arrive: () => void): void {
     this.gate.enter(new Sign(() => this.#flightNs(), arrive));
   }
 
-  #tellOf(kind: HappeningKind, message: Uint8Array): void {
-    this.#parts.happened({ kind, node: this.to, detail: `from ${this.from}`, message });
+  #emitMessageEvent(kind: HappeningKind, message: Uint8Array): void {
+    this.#options.happened({ kind, node: this.to, detail: `from ${this.from}`, message });
   }
 
-  #tell(kind: HappeningKind, node: NodeId, detail: string): void {
-    this.#parts.happened({ kind, node, detail });
+  #emit(kind: HappeningKind, node: NodeId, detail: string): void {
+    this.#options.happened({ kind, node, detail });
   }
 }

@@ -9,14 +9,14 @@ const link = (from: number, to: number) => ({ from: n(from), to: n(to) });
 const range = (first: number, last: number) =>
   Array.from({ length: last - first + 1 }, (_, i) => first + i);
 
-/** Connected in every direction. */
+/** Creates a network and waits until all nodes are connected. */
 async function connected(size = 2, options?: { bufferBytes?: number }): Promise<LoneNetwork> {
   const lone = new LoneNetwork('connected', size, options);
   await lone.pass(2 * LATENCY.maxNs);
   return lone;
 }
 
-test('messages arrive in the order in which they were sent, each once, within the latency', async () => {
+test('messages arrive in order, once each, within the latency range', async () => {
   const lone = await connected(3);
   const sentAtNs = lone.sim.now();
   for (const number of range(1, 50)) {
@@ -33,7 +33,7 @@ test('messages arrive in the order in which they were sent, each once, within th
   }
 });
 
-test('nothing is sent before the connection is made, and the sender knows that it was not', async () => {
+test('send returns false until the connection is established', async () => {
   const lone = new LoneNetwork('early', 2);
   expect(lone.send('n1', 'n2', 1)).toBe(false);
   await lone.pass(2 * LATENCY.maxNs);
@@ -42,14 +42,14 @@ test('nothing is sent before the connection is made, and the sender knows that i
   expect(lone.numbers('n1', 'n2')).toEqual([2]);
 });
 
-test('a peer that is down is dialled again and again, and found when it is back', async () => {
+test('a link redials a stopped peer until the peer is back', async () => {
   const lone = await connected();
   lone.stop('n2', 'down');
   await lone.pass(3 * SECOND);
   expect(lone.send('n1', 'n2', 1)).toBe(false);
   const made = lone.count('connection-made');
   lone.start('n2');
-  // The longest backoff of the real transport, and a round trip.
+  // Wait for the longest backoff of the real transport plus a round trip.
   await lone.pass(500 * MILLISECOND + 2 * LATENCY.maxNs);
   expect(lone.count('connection-made')).toBe(made + 2);
   expect(lone.send('n1', 'n2', 2)).toBe(true);
@@ -58,12 +58,12 @@ test('a peer that is down is dialled again and again, and found when it is back'
   expect([lone.numbers('n1', 'n2'), lone.numbers('n2', 'n1')]).toEqual([[2], [3]]);
 });
 
-test('what is under way to a process that dies is lost, and the sender learns it from its kernel', async () => {
+test('messages in flight to a dying process are lost, and the sender receives a reset', async () => {
   const lone = await connected();
   lone.send('n1', 'n2', 1);
   const diedAtNs = lone.sim.now();
   lone.stop('n2', 'down');
-  expect(lone.send('n1', 'n2', 2), 'it does not know yet').toBe(true);
+  expect(lone.send('n1', 'n2', 2), 'the sender has not seen the reset yet').toBe(true);
   await lone.pass(LATENCY.maxNs);
   expect(lone.disconnected).toHaveLength(1);
   expect(lone.disconnected[0]).toMatchObject({ node: 'n1', peer: 'n2' });
@@ -75,7 +75,7 @@ test('what is under way to a process that dies is lost, and the sender learns it
   expect(lone.count('message-dropped')).toBe(2);
 });
 
-test('what a process sent before it died arrives: its kernel has it', async () => {
+test('messages sent before a process died are still delivered by its kernel', async () => {
   const lone = await connected();
   for (const number of range(1, 5)) lone.send('n1', 'n2', number);
   lone.stop('n1', 'down');
@@ -83,7 +83,7 @@ test('what a process sent before it died arrives: its kernel has it', async () =
   expect(lone.numbers('n1', 'n2')).toEqual(range(1, 5));
 });
 
-test('a machine without power tells nobody: what is sent to it is lost, until it is back and says so', async () => {
+test('messages to a machine without power are lost, and the sender is reset only after its restart', async () => {
   const lone = await connected();
   lone.stop('n2', 'off');
   await lone.pass(3 * SECOND);
@@ -99,7 +99,7 @@ test('a machine without power tells nobody: what is sent to it is lost, until it
   expect(lone.numbers('n1', 'n2')).toEqual([2]);
 });
 
-test('half open and silent, a connection is found out by the first message after the power is back', async () => {
+test('an idle half-open connection is detected by the first message after the power returns', async () => {
   const lone = await connected();
   lone.stop('n2', 'off');
   await lone.pass(SECOND);
@@ -112,7 +112,7 @@ test('half open and silent, a connection is found out by the first message after
   expect(lone.received).toEqual([]);
 });
 
-test('a dial that nobody answers is given up after a second, and tried again', async () => {
+test('an unanswered dial times out after one second and is retried', async () => {
   const lone = new LoneNetwork('nobody', 2);
   lone.stop('n2', 'off');
   await lone.pass(4 * SECOND);
@@ -122,12 +122,12 @@ test('a dial that nobody answers is given up after a second, and tried again', a
   expect(lone.send('n1', 'n2', 1)).toBe(true);
 });
 
-test('a connection that takes nothing for five seconds is given up, once its buffers are full', async () => {
+test('a sender closes a connection whose buffer has been full for five seconds', async () => {
   const lone = await connected(2, { bufferBytes: 10 });
   await lone.network.control.cut([link(1, 2)]);
   for (const number of range(1, 4)) expect(lone.send('n1', 'n2', number)).toBe(true);
   await lone.pass(SECOND);
-  expect(lone.send('n1', 'n2', 5), 'full since just now').toBe(true);
+  expect(lone.send('n1', 'n2', 5), 'the buffer has only just filled').toBe(true);
   await lone.pass(4 * SECOND);
   expect(lone.send('n1', 'n2', 6)).toBe(true);
   await lone.pass(SECOND);
@@ -137,11 +137,11 @@ test('a connection that takes nothing for five seconds is given up, once its buf
   expect(lone.count('connection-stalled')).toBe(1);
   await lone.network.control.healAll();
   await lone.pass(3 * SECOND);
-  expect(lone.received, 'a stream is not continued').toEqual([]);
+  expect(lone.received, 'a closed connection delivers nothing').toEqual([]);
   expect(lone.send('n1', 'n2', 8)).toBe(true);
 });
 
-test('a cut holds what is under way, and delivers it at the heal, in order', async () => {
+test('a cut holds messages in flight and delivers them in order at the heal', async () => {
   const lone = await connected();
   for (const number of range(1, 3)) lone.send('n1', 'n2', number);
   const cut = await lone.network.control.cut([link(1, 2)]);
@@ -161,7 +161,7 @@ test('a cut holds what is under way, and delivers it at the heal, in order', asy
   expect(after.forwardedBytes).toBe(before.forwardedBytes + 6 * 3);
 });
 
-test('one way cut is one way: the other direction has a connection of its own', async () => {
+test('a one-way cut does not affect the opposite direction', async () => {
   const lone = await connected();
   await lone.network.control.cut([link(1, 2)]);
   lone.send('n1', 'n2', 1);
@@ -170,7 +170,7 @@ test('one way cut is one way: the other direction has a connection of its own', 
   expect([lone.numbers('n1', 'n2'), lone.numbers('n2', 'n1')]).toEqual([[], [2]]);
 });
 
-test('cuts overlap: a link is open when none holds it, and the end of a cut counts once', async () => {
+test('a link opens only when all overlapping cuts are healed, and healing a cut twice counts once', async () => {
   const lone = await connected();
   const { control } = lone.network;
   const [first, second] = [await control.cut([link(1, 2)]), await control.cut([link(1, 2)])];
@@ -184,14 +184,14 @@ test('cuts overlap: a link is open when none holds it, and the end of a cut coun
   expect(lone.numbers('n1', 'n2')).toEqual([1]);
 });
 
-test('no new connection crosses a cut, nor the news that an old one is over', async () => {
+test('a cut blocks connection attempts and resets', async () => {
   const lone = await connected();
   const cut = await lone.network.control.cut([link(1, 2)]);
   lone.stop('n2', 'down');
   lone.start('n2');
   await lone.pass(3 * SECOND);
   expect(lone.disconnected).toEqual([]);
-  expect(lone.send('n1', 'n2', 1), 'as far as it knows').toBe(true);
+  expect(lone.send('n1', 'n2', 1), 'the sender has not seen the reset yet').toBe(true);
   await cut[Symbol.asyncDispose]();
   expect(lone.disconnected).toMatchObject([{ node: 'n1', peer: 'n2' }]);
   await lone.pass(SECOND);
@@ -199,7 +199,7 @@ test('no new connection crosses a cut, nor the news that an old one is over', as
   expect(lone.send('n1', 'n2', 2)).toBe(true);
 });
 
-test('what a cut holds is lost with the power of the machine that would send it again', async () => {
+test('messages held by a cut are lost if the sender loses power', async () => {
   const lone = await connected();
   const cut = await lone.network.control.cut([link(1, 2)]);
   lone.send('n1', 'n2', 1);
@@ -213,7 +213,7 @@ test('what a cut holds is lost with the power of the machine that would send it 
   expect(lone.count('message-dropped')).toBe(2);
 });
 
-test('a slow link delays what crosses it, the longest delay counts, and the books say so', async () => {
+test('a slow link applies its longest delay and counts the delayed bytes', async () => {
   const lone = await connected();
   const { control } = lone.network;
   const delay = { delayNs: 300 * MILLISECOND, jitterNs: 100 * MILLISECOND };
@@ -233,7 +233,7 @@ test('a slow link delays what crosses it, the longest delay counts, and the book
   await slow[Symbol.asyncDispose]();
 });
 
-test('what still waits at the end of a delay goes on at once, in order, and was not delayed', async () => {
+test('ending a delay releases waiting messages in order without counting them as delayed', async () => {
   const lone = await connected();
   const { control } = lone.network;
   const slow = await control.slow([link(1, 2)], { delayNs: 10 * SECOND, jitterNs: 0 });
@@ -246,7 +246,7 @@ test('what still waits at the end of a delay goes on at once, in order, and was 
   expect((await control.traffic(link(1, 2))).delayedBytes).toBe(0);
 });
 
-test('a cut holds what has waited long enough on a slow link', async () => {
+test('a cut holds messages whose delay on a slow link has passed', async () => {
   const lone = await connected();
   const { control } = lone.network;
   await control.slow([link(1, 2)], { delayNs: 100 * MILLISECOND, jitterNs: 0 });
@@ -260,7 +260,7 @@ test('a cut holds what has waited long enough on a slow link', async () => {
   expect((await control.traffic(link(1, 2))).delayedBytes).toBe(3);
 });
 
-test('a reset ends the connection and what is on it, tells the sender, and a new one is made', async () => {
+test('a reset drops messages in flight and notifies the sender, which reconnects', async () => {
   const lone = await connected();
   const { control } = lone.network;
   lone.send('n1', 'n2', 1);
@@ -277,7 +277,7 @@ test('a reset ends the connection and what is on it, tells the sender, and a new
   expect(await control.traffic(link(2, 1))).toMatchObject({ resets: 0, connections: 1 });
 });
 
-test('connections of a link that is cut are reset at its heal, with what was held', async () => {
+test('resetting a cut link takes effect at the heal and drops the held messages', async () => {
   const lone = await connected();
   const { control } = lone.network;
   const cut = await control.cut([link(1, 2)]);
@@ -292,7 +292,7 @@ test('connections of a link that is cut are reset at its heal, with what was hel
   expect((await control.traffic(link(1, 2))).resets).toBe(1);
 });
 
-test('resets come again and again until the fault ends, and healAll ends every fault', async () => {
+test('periodic resets repeat until healAll, which also ends cuts and delays', async () => {
   const lone = await connected();
   const { control } = lone.network;
   await control.resetEvery([link(1, 2)], 300 * MILLISECOND);
@@ -310,7 +310,7 @@ test('resets come again and again until the fault ends, and healAll ends every f
   expect([lone.numbers('n2', 'n1'), lone.numbers('n1', 'n2')]).toEqual([[1], [2]]);
 });
 
-test('messages are lost, come twice and are overtaken at their rates, on the link that is troubled', async () => {
+test('message faults lose, duplicate and reorder at their rates, on the affected link only', async () => {
   const lone = await connected(3);
   const trouble = {
     lossRate: 0.2,
@@ -332,7 +332,7 @@ test('messages are lost, come twice and are overtaken at their rates, on the lin
   expect(lone.count('message-lost')).toBeLessThan(250);
   expect(twice).toBeGreaterThan(150);
   expect(twice).toBeLessThan(250);
-  // A message that was lost may have had a copy.
+  // A duplicate of a lost message may still arrive.
   expect(lost).toBeLessThanOrEqual(lone.count('message-lost'));
   expect(numbers.length).toBe(1000 - lone.count('message-lost') + twice);
   expect(lone.count('message-overtaken')).toBeGreaterThan(100);
@@ -342,7 +342,7 @@ test('messages are lost, come twice and are overtaken at their rates, on the lin
   expect(lone.numbers('n1', 'n2').slice(numbers.length)).toEqual(range(2001, 2100));
 });
 
-test('a forwarded request arrives at most once, whatever is wrong with the link', async () => {
+test('message faults never duplicate a forwarded request', async () => {
   const lone = await connected();
   const trouble = { lossRate: 0.1, duplicateRate: 1, reorderRate: 0.5, lateNsMax: SECOND };
   lone.network.trouble(link(1, 2), trouble, makeRandom('forwards'));
@@ -353,7 +353,7 @@ test('a forwarded request arrives at most once, whatever is wrong with the link'
   expect(new Set(numbers).size).toBe(numbers.length);
 });
 
-test('whatever cuts, delays and resets come, what arrives is in order and arrives once', async () => {
+test('messages arrive in order and at most once under any cuts, delays and resets', async () => {
   let lost = 0;
   for (let seed = 1; seed <= 30; seed++) {
     const random = makeRandom(`order/${seed}`);

@@ -9,56 +9,58 @@ import type { Happening } from '../observer.ts';
 import type { RangeNs } from '../profile.ts';
 import type { Simulation } from '../simulation.ts';
 
-/** Bytes, where a profile does not say it. */
+/** The default send buffer size. */
 const BUFFER_BYTES = 64 * 1024;
 
 export interface SimNetworkParts {
   readonly sim: Simulation;
   readonly latency: RangeNs;
-  /** See `LinkParts`; by default 64 KiB. */
+  /** See `LinkOptions`. Defaults to 64 KiB. */
   readonly bufferBytes?: number | undefined;
   readonly happened: (what: Happening) => void;
 }
 
 /**
- * The links between nodes, and what may be done to them: through `control` all that a real cluster
- * offers, and `trouble`.
+ * The simulated links between nodes. `control` offers the faults of a real cluster, and `trouble`
+ * adds per-message faults.
  */
 export class SimNetwork {
   readonly control: LinkControl;
-  /** False once a fault has sent what no node says: only then is it no bug that a node refuses a message. */
-  isHonest = true;
-  readonly #parts: SimNetworkParts;
+  /**
+   * Set once a fault has injected an invalid message. Until then, an undecodable message is a bug.
+   */
+  hasInvalidMessages = false;
+  readonly #options: SimNetworkParts;
   readonly #endpoints: Endpoint[] = [];
-  /** By sender and receiver. */
+  /** The links by sender and receiver. */
   readonly #links = new Map<string, Map<string, Link>>();
 
   constructor(parts: SimNetworkParts) {
-    this.#parts = parts;
+    this.#options = parts;
     this.control = controlOf(parts.sim, (from, to) => this.link(from, to));
   }
 
-  /** Lays the links between this one and those before it. */
+  /** Adds a node and creates its links to all existing nodes. */
   join(endpoint: Endpoint): void {
     this.#links.set(endpoint.node, new Map());
     for (const other of this.#endpoints) {
-      this.#lay(endpoint, other);
-      this.#lay(other, endpoint);
+      this.#addLink(endpoint, other);
+      this.#addLink(other, endpoint);
     }
     this.#endpoints.push(endpoint);
   }
 
-  /** A node begins to dial its peers: it has read its disk. */
+  /** Called when a node has finished recovery and starts dialling its peers. */
   joined(node: NodeId): void {
     for (const link of this.#from(node).values()) link.open();
   }
 
-  /** A node's process listens: it begins. */
+  /** Called when a node's process starts listening. */
   listens(node: NodeId): void {
     for (const link of this.links()) if (link.to === node) link.receiverIsBack();
   }
 
-  /** A node's process is gone, or its machine. */
+  /** Called when a node's process dies or its machine loses power. */
   left(node: NodeId): void {
     for (const link of this.links()) {
       if (link.from === node) link.senderLeft();
@@ -66,16 +68,15 @@ export class SimNetwork {
     }
   }
 
-  /** @returns false when it certainly was not sent */
+  /** Returns false if the message was certainly not sent. */
   send(from: NodeId, to: NodeId, bytes: Uint8Array): boolean {
     return this.#from(from).get(to)?.send(bytes) ?? false;
   }
 
   /**
-   * Troubles messages of a link.
+   * Adds per-message faults to a link and returns a function that removes them.
    *
-   * @param random - draws for this trouble on this link only
-   * @returns what ends it
+   * @param random - a stream used only for this fault on this link
    */
   trouble(
     { from, to }: { readonly from: string; readonly to: string },
@@ -86,21 +87,21 @@ export class SimNetwork {
   }
 
   link(from: string, to: string): Link {
-    return defined(this.#from(from).get(to), () => `there is a link ${from} > ${to}`);
+    return defined(this.#from(from).get(to), () => `link ${from} > ${to} exists`);
   }
 
   links(): readonly Link[] {
     return [...this.#links.values()].flatMap((links) => [...links.values()]);
   }
 
-  #lay(from: Endpoint, to: Endpoint): void {
-    const { sim, latency, bufferBytes = BUFFER_BYTES, happened } = this.#parts;
+  #addLink(from: Endpoint, to: Endpoint): void {
+    const { sim, latency, bufferBytes = BUFFER_BYTES, happened } = this.#options;
     const random = sim.random(`network/${from.node}>${to.node}`);
     const link = new Link({ sim, latency, bufferBytes, random, from, to, happened });
     this.#from(from.node).set(to.node, link);
   }
 
   #from(node: string): Map<string, Link> {
-    return defined(this.#links.get(node), () => `there is a node ${node}`);
+    return defined(this.#links.get(node), () => `node ${node} exists`);
   }
 }

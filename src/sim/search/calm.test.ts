@@ -18,7 +18,7 @@ function scenario(faults: Scenario['faults'], durationNs: number): Scenario {
   return { ...drawScenario('1', { nodes: 3 }), durationNs, faults };
 }
 
-test('calm is where no fault is on, however they overlap', () => {
+test('the fault-free intervals exclude all faults, including overlapping ones', () => {
   const faults = [fault(8, 1), fault(1, 3), fault(2, 1), fault(4, 1)];
   const inSeconds = calmTimes(scenario(faults, 10 * SECOND)).map(({ minNs, maxNs }) => [
     minNs / SECOND,
@@ -32,8 +32,8 @@ test('calm is where no fault is on, however they overlap', () => {
   expect(calmTimes(scenario([fault(0, 10)], 10 * SECOND))).toEqual([]);
 });
 
-test('a cluster that makes no progress though nothing is wrong is found long before the end', async () => {
-  // Nobody votes any more after the first power failure.
+test('a cluster that is stuck between faults is detected long before the run ends', async () => {
+  // After the power failure, no node grants a pre-vote.
   let lives = 0;
   const rules = { ...PAPER_RULES, mayGrantPreVote: () => lives <= 3 };
   const observers = [{ started: () => void (lives += 1) }];

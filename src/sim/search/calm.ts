@@ -4,7 +4,9 @@ import type { RangeNs } from '../profile.ts';
 import type { Simulation } from '../simulation.ts';
 import type { Scenario } from './scenario.ts';
 
-/** The times in which no fault of a scenario is on, in order; nanoseconds since clients began. */
+/**
+ * Returns the intervals without an active fault, in order, relative to the start of the clients.
+ */
 export function calmTimes({ faults, durationNs }: Scenario): readonly RangeNs[] {
   const calm: RangeNs[] = [];
   let freeNs = 0;
@@ -17,11 +19,11 @@ export function calmTimes({ faults, durationNs }: Scenario): readonly RangeNs[] 
 }
 
 /**
- * Asks for liveness within a run as well, wherever no fault is on for as long as it may take: a
- * violation ends the run.
+ * Checks liveness during a run, in each fault-free interval that is longer than the liveness
+ * bounds.
  *
- * @param when.ended - nobody is asked after it
- * @param when.isAsked - whether anything is promised by then
+ * @param when.ended - stops the checks
+ * @param when.isRequired - whether the run still guarantees liveness
  */
 export async function proveLivenessInBetween(
   sim: Simulation,
@@ -32,7 +34,7 @@ export async function proveLivenessInBetween(
   const beganNs = sim.now();
   const { profile, nodes } = scenario;
   for (const { minNs, maxNs } of calmTimes(scenario)) {
-    // Faults end at that very instant.
+    // Faults heal exactly at `minNs`, so wait one more nanosecond.
     await sim.sleep(beganNs + minNs + 1 - sim.now(), ended);
     if (ended.aborted || !isAsked()) return;
     const entries = Math.max(0, ...cluster.statuses().map(({ log }) => log.lastIndex));

@@ -13,14 +13,13 @@ import type { Simulation } from '../simulation.ts';
 import type { ScenarioLoad } from './scenario.ts';
 import { performScript } from './script.ts';
 
-/** The clients of a run, at work. */
+/** The running clients of a simulation. */
 export interface Clients {
-  /** Resolves, when all have stopped, to a process id from which on all are unused. */
+  /** Resolves to the first unused process id once all clients have stopped. */
   readonly working: Promise<number>;
   readonly finalReads: () => readonly Invocation[];
 }
 
-/** What the clients of a scenario are to do. */
 export function kindOfClients(load: ScenarioLoad): ClientKind {
   const { model, inSessions = false } = workloadOf(load);
   const { leaseShare = 0 } = load;
@@ -28,10 +27,10 @@ export function kindOfClients(load: ScenarioLoad): ClientKind {
 }
 
 function workloadOf({ workload }: ScenarioLoad): Workload {
-  return defined(workloads.get(workload), `there is a workload ${workload}`);
+  return defined(workloads.get(workload), `workload ${workload} exists`);
 }
 
-/** Lets clients do what a scenario says, until it has ended. */
+/** Starts the clients of a scenario. They run until `ended` is aborted. */
 export function clientsOf(
   load: ScenarioLoad,
   parts: {
@@ -80,7 +79,7 @@ function paceOf(sim: Simulation, { ratePerSecond, thinkNs = 0 }: ScenarioLoad): 
   return thinkNs === 0 ? closedLoop() : thinkingLoop(sim, thinkNs, sim.random('thinking'));
 }
 
-/** A closed loop of clients that think between two operations: up to twice `meanNs`. */
+/** Returns a closed-loop pace with a random think time of up to twice `meanNs`. */
 function thinkingLoop(sim: Simulation, meanNs: number, random: Random): Pace {
   return {
     ...closedLoop(),

@@ -9,25 +9,25 @@ import { planted, readCorpus, runCorpus, runScenario } from './index.ts';
 
 const corpus = readCorpus();
 
-test.each(corpus)('what once failed does not fail again: $name', async (entry) => {
+test.each(corpus)('corpus scenario $name passes on the correct node', async (entry) => {
   const { ran, failure } = await runCorpus({ entries: [entry] });
   expect({ ran, failure }).toEqual({ ran: 1, failure: undefined });
 });
 
 test.each(corpus.filter(({ defect }) => defect !== null))(
-  'what showed a defect shows it still: $name',
+  'corpus scenario $name still fails with its planted bug',
   async ({ defect, finds, scenario }) => {
     const { violation } = await runScenario(scenario, planted(defect ?? undefined));
     expect(violation?.invariant).toBe(finds);
   },
 );
 
-test('every defect has a schedule in the corpus', () => {
+test('every planted bug has a scenario in the corpus', () => {
   const shown = new Set(corpus.map(({ defect }) => defect));
   expect([...DEFECTS.keys()].filter((name) => !shown.has(name))).toEqual([]);
 });
 
-test('the first entry that fails again ends it, with what broke; a signal ends it before', async () => {
+test('a corpus run stops at the first failing entry or when its signal is aborted', async () => {
   const run = (scenario: Scenario) => runScenario(scenario, planted('vote-twice'));
   const { ran, failure } = await runCorpus({ entries: corpus, run });
   expect(failure?.entry).toBe(corpus[ran - 1]);
@@ -37,7 +37,7 @@ test('the first entry that fails again ends it, with what broke; a signal ends i
   expect(interrupted).toEqual({ ran: 0, failure: undefined, simulatedNs: 0 });
 });
 
-test('an entry that is malformed is refused with its place', () => {
+test('a malformed corpus entry is rejected with its file and field name', () => {
   const directory = mkdtempSync(join(tmpdir(), 'gong-corpus-'));
   try {
     const { name: _, ...entry } = defined(corpus[0], 'the corpus has an entry');

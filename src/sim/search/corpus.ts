@@ -9,17 +9,19 @@ import type { Scenario } from './scenario.ts';
 import { readJsonFile, readScenario } from './scenario-file.ts';
 import { oneOf, orNull, record, text, whole } from './typed-json.ts';
 
-/** A scenario that once failed. On the paper's node it must not fail again. */
+/** A regression scenario that once failed and must pass on the correct node. */
 export interface CorpusEntry {
-  /** Its file's, without the ending. */
+  /** The file name without its extension. */
   readonly name: string;
-  /** What happened, one sentence. */
+  /** A one-sentence description of the failure. */
   readonly about: string;
   /** The version of the node in which it failed. */
   readonly foundIn: string;
-  /** With this planted defect it must fail today; null for a bug that is mended. */
+  /**
+   * The planted bug with which the scenario must still fail, or null for a real bug that was fixed.
+   */
   readonly defect: string | null;
-  /** The name of the invariant that broke. */
+  /** The id of the violated invariant. */
   readonly finds: string;
   readonly scenario: Scenario;
 }
@@ -46,9 +48,9 @@ const entry = record<Omit<CorpusEntry, 'name'> & { readonly schema: number }>({
 });
 
 /**
- * The scenarios that once failed, by name.
+ * Reads the regression corpus, sorted by name.
  *
- * @throws UserError (`usage`, GONG-E157) when one is malformed
+ * @throws UserError (`usage`, GONG-E157) if an entry is malformed
  */
 export function readCorpus(directory: string = DIRECTORY): readonly CorpusEntry[] {
   const files = readdirSync(directory).filter((file) => file.endsWith('.json'));
@@ -69,13 +71,13 @@ export interface CorpusResult {
   readonly simulatedNs: number;
 }
 
-/** Runs what once failed on the paper's node, in order, until one fails again or the signal comes. */
+/** Runs the corpus in order on the correct node, until an entry fails or the signal is aborted. */
 export async function runCorpus(
   options: {
     readonly entries?: readonly CorpusEntry[];
     readonly signal?: AbortSignal;
     readonly onRun?: (entry: CorpusEntry) => void;
-    /** In place of `runScenario`; a test's own. */
+    /** Replaces `runScenario` in tests. */
     readonly run?: (scenario: Scenario) => Promise<ScenarioResult>;
   } = {},
 ): Promise<CorpusResult> {
@@ -90,7 +92,7 @@ export async function runCorpus(
     simulatedNs += result.simulatedNs;
     const { violation } = result;
     if (violation !== undefined) return { ran, failure: { entry: one, violation }, simulatedNs };
-    // The signal's own event must have its turn.
+    // Yield to the event loop so that a signal can be handled.
     await new Promise((resolve) => setImmediate(resolve));
   }
   return { ran, failure: undefined, simulatedNs };

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { SECOND } from '../../lib/duration.ts';
 import { huntDefect } from './index.ts';
 
-test('a hunt finds a defect, says by what, and gives the scenario that shows it', async () => {
+test('a search for a planted bug returns the violated invariant and the failing scenario', async () => {
   const { found, seeds, simulatedNs } = await huntDefect('acknowledge-before-fsync', {
     threads: 1,
     budgetNs: 600 * SECOND,
@@ -12,10 +12,10 @@ test('a hunt finds a defect, says by what, and gives the scenario that shows it'
   expect(simulatedNs).toBeGreaterThan(0);
 });
 
-test('what is not there is not found: the budget ends the hunt', async () => {
+test('a search for a bug that cannot occur ends when its time budget is spent', async () => {
   const { found, seeds } = await huntDefect('vote-twice', {
     threads: 1,
-    // Nobody else can be voted for.
+    // A single node has no other candidate to vote for.
     constraints: { nodes: 1, simTimeNs: SECOND },
     budgetNs: SECOND,
   });

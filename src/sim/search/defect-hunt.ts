@@ -2,12 +2,12 @@ import { SECOND } from '../../lib/duration.ts';
 import { soughtWith } from './planted.ts';
 import { hunt, type HuntFailure, type HuntOptions } from './search.ts';
 
-/** What came of a hunt for a planted defect. */
+/** The result of a search for one planted bug. */
 export interface DefectHunt {
   readonly defect: string;
-  /** Undefined: not found within the budget. */
+  /** The failure, or undefined if the bug was not found within the budget. */
   readonly found: HuntFailure | undefined;
-  /** Seeds up to the one that found it. */
+  /** The number of seeds run, including the failing one. */
   readonly seeds: number;
   readonly simulatedNs: number;
   readonly cpuNs: number;
@@ -18,10 +18,10 @@ export interface DefectHunt {
 const BUDGET_NS = 60 * SECOND;
 
 /**
- * Looks for a planted defect over seeds 1, 2, 3, … until one fails.
+ * Searches seeds 1, 2, 3, … for a planted bug until one fails.
  *
- * @param defect - its name in `DEFECTS`
- * @param options - `budgetNs`: of wall time, 60 s by default
+ * @param defect - a name in `DEFECTS`
+ * @param options - `budgetNs` is wall-clock time and defaults to 60 s
  */
 export async function huntDefect(
   defect: string,

@@ -10,7 +10,7 @@ import { tracedOnThread } from './testing/traced-on-thread.ts';
 
 const ROOT = resolve(import.meta.dirname, '../../..');
 
-/** Everything that a simulated run consists of. */
+/** The directories whose code runs inside a simulation. */
 const SIMULATED = [
   'src/sim',
   'src/sim/search',
@@ -25,7 +25,7 @@ const SIMULATED = [
   'nemesis',
 ];
 
-/** Around the runs, not in them: threads, files, budgets of wall time. */
+/** The files that manage threads, files and wall-clock budgets outside the simulation. */
 const SHELL = [
   'src/sim/search/corpus.ts',
   'src/sim/search/defect-hunt.ts',
@@ -44,22 +44,22 @@ const BANS: readonly { readonly pattern: RegExp; readonly why: string }[] = [
     pattern: /\bset(Timeout|Interval|Immediate)\b|\bnextTick\b|\bAbortSignal\.timeout\b/,
     why: 'starts a real timer',
   },
-  { pattern: /from 'node:|import\('node:|\bprocess\./, why: 'looks at the machine' },
+  { pattern: /from 'node:|import\('node:|\bprocess\./, why: 'accesses the host' },
   {
     pattern: /\bfor\s*\(\s*(const|let|var)\s+\w+\s+in\b/,
-    why: 'iterates over names of properties',
+    why: 'iterates over property names',
   },
   {
     pattern: /\bWeak(Ref|Map|Set)\b|\bFinalizationRegistry\b/,
-    why: 'may see what the garbage collector did',
+    why: 'may observe garbage collection',
   },
-  { pattern: /\bPromise\.any\b/, why: 'depends on what comes first' },
+  { pattern: /\bPromise\.any\b/, why: 'depends on timing' },
   { pattern: /\blocaleCompare\b|\btoLocale\w+\b|\bIntl\b/, why: 'depends on the locale' },
-  { pattern: /\b(SharedArrayBuffer|Atomics|Worker)\b/, why: 'shares something with other threads' },
-  { pattern: /\bhash(Code)?Of\(this\)|\bSymbol\(\)/, why: 'depends on the identity of objects' },
+  { pattern: /\b(SharedArrayBuffer|Atomics|Worker)\b/, why: 'shares state with other threads' },
+  { pattern: /\bhash(Code)?Of\(this\)|\bSymbol\(\)/, why: 'depends on object identity' },
 ];
 
-/** A race between promises of the simulation itself is decided by its events alone. */
+/** These files race only simulated promises, whose order is deterministic. */
 const RACES = new Set(['src/harness/interpreter/interpreter.ts']);
 
 function unsafe(path: string, source: string): string[] {
@@ -78,7 +78,7 @@ const files = SIMULATED.flatMap((room) =>
     .map((file) => `${room}/${file}`),
 ).filter((file) => !SHELL.includes(file));
 
-test('no part of a simulated run could see a clock, chance, the machine, or an order of no meaning', () => {
+test('no code inside a simulation uses real clocks, global randomness, the host or an unstable order', () => {
   const found = files.flatMap((file) => unsafe(file, readFileSync(join(ROOT, file), 'utf8')));
   expect(found).toEqual([]);
   expect(files.length).toBeGreaterThan(100);
@@ -91,16 +91,16 @@ test.each<[string, string]>([
   ['a timer', 'setImmediate(next);'],
   ['a time limit', 'AbortSignal.timeout(5)'],
   ['files', "import fs from 'node:fs';"],
-  ['names of properties', 'for (const key in record) use(key);'],
+  ['property names', 'for (const key in record) use(key);'],
   ['the garbage collector', 'new WeakRef(node)'],
   ['a race', 'await Promise.race([a, b]);'],
   ['the locale', 'names.sort((a, b) => a.localeCompare(b))'],
-])('what sees %s is found', (_, source) => {
+])('the determinism scan flags code that uses %s', (_, source) => {
   expect(unsafe('src/sim/x.ts', source)).toHaveLength(1);
   expect(unsafe('src/sim/x.ts', `// ${source}`)).toEqual([]);
 });
 
-test('a seed run again does the same, event by event; the order in which seeds run changes nothing', async () => {
+test('a seed produces the same events and trace regardless of the order in which seeds run', async () => {
   const constraints = { simTimeNs: 4 * SECOND };
   const seeds = ['11', '12', '13', '14'];
   const runs = [];
@@ -142,7 +142,7 @@ async function traceOf(breathe?: () => Promise<void>): Promise<string> {
   return lines.map((line) => `${line}\n`).join('');
 }
 
-test('a run that lets others have the thread now and then is the same run', async () => {
+test('yielding to the event loop does not change a run', async () => {
   let breaths = 0;
   const breathing = await traceOf(async () => {
     breaths += 1;
@@ -152,12 +152,12 @@ test('a run that lets others have the thread now and then is the same run', asyn
   expect(breathing).toBe(await traceOf());
 });
 
-test('a run ends at once where its breath says so', async () => {
+test('a run aborts when its yield callback throws', async () => {
   const reason = new Error('enough');
   await expect(traceOf(() => Promise.reject(reason))).rejects.toBe(reason);
 });
 
-test('a seed gives the same trace on two other threads at once as on this one', async () => {
+test('a seed produces the same trace on worker threads as on the main thread', async () => {
   const here = await traceOf();
   expect(here.length).toBeGreaterThan(100_000);
   const { seed, constraints } = TRACED;

@@ -1,17 +1,17 @@
 import type { Random } from '../../lib/prng.ts';
 import type { RangeNs } from '../profile.ts';
 
-/** True with this probability. */
+/** Returns true with the given probability. */
 export function chance(random: Random, probability: number): boolean {
   return random.float() < probability;
 }
 
-/** Each order of magnitude is as likely as another: small and large ones both come up. */
+/** Draws an integer so that each order of magnitude is equally likely. */
 export function logUniform(random: Random, min: number, max: number): number {
   return Math.round(min * (max / min) ** random.float());
 }
 
-/** One of them by weight. */
+/** Picks a choice with a probability proportional to its weight. */
 export function weighted<T>(random: Random, choices: readonly (readonly [number, T])[]): T {
   const total = choices.reduce((sum, [weight]) => sum + weight, 0);
   let left = random.float() * total;
@@ -22,7 +22,10 @@ export function weighted<T>(random: Random, choices: readonly (readonly [number,
   return random.pick(choices)[1];
 }
 
-/** A range whose lower end lies between the bounds, and whose upper end is up to `spread` times that. */
+/**
+ * Draws a range whose lower end is within the bounds and whose upper end is at most `spread` times
+ * the lower.
+ */
 export function rangeNs(
   random: Random,
   { minNs, maxNs, spread }: RangeNs & { readonly spread: number },

@@ -1,6 +1,6 @@
 import type { Json } from '../../../checker/index.ts';
 
-/** `(groups ((n1) (n2 n3)))`: what a fault of `nemesis/` does to whom, for traces. */
+/** Formats a fault value for traces as an S-expression, such as `(groups ((n1) (n2 n3)))`. */
 export function inWords(json: Json): string {
   if (json === null || typeof json !== 'object') return String(json);
   if (Array.isArray(json)) return `(${json.map((item: Json) => inWords(item)).join(' ')})`;

@@ -11,7 +11,7 @@ import type { Simulation } from '../simulation.ts';
 import { inWords } from './fault-words.ts';
 import type { FaultKind, PinnedFault, ScheduledFault } from './scenario.ts';
 
-/** Told of a fault whose victims are known, as it begins. */
+/** Called when a nemesis fault starts, with its resolved victims. */
 export type OnInjected = (fault: ScheduledFault, resolved: ResolvedFault) => void;
 
 interface Happen {
@@ -21,11 +21,11 @@ interface Happen {
 }
 
 /**
- * Lets a fault come, go on, and heal. It heals by disposal: at its end, when `ended` comes, and when
- * anything throws meanwhile.
+ * Injects a fault at its scheduled time and heals it at its end, when `ended` is aborted, or on an
+ * exception.
  *
- * A fault whose victims cannot be named when it comes (no leader is known) does not happen: in the
- * simulation nothing waits for anything but time, so that a fault never moves another one.
+ * A fault whose victims cannot be resolved, for example without a leader, is skipped rather than
+ * delayed, so that one fault never shifts another.
  */
 export async function letHappen(
   sim: Simulation,
@@ -52,7 +52,9 @@ export async function letHappen(
   await sim.sleep(fault.durationNs, ended);
 }
 
-/** In a few words, for traces: `partition:leader (groups ((n1) (n2 n3)))`, `disk slow, leader`. */
+/**
+ * Describes a fault for traces: `partition:leader (groups ((n1) (n2 n3)))`, `disk slow, leader`.
+ */
 export function describe(what: FaultKind, resolved?: ResolvedFault): string {
   if (what.type === 'nemesis') {
     const how = resolved === undefined ? '' : ` ${inWords(resolved.value)}`;
@@ -74,16 +76,16 @@ export function describe(what: FaultKind, resolved?: ResolvedFault): string {
       const { aim } = fault;
       if (aim.type === 'set') return `members ${aim.voters.join(' ')}`;
       const of = aim.type === 'add' ? '' : ` (${aim.of})`;
-      return `members: ${aim.type} ${aim.count}${of}${fault.isUndone ? ', and back' : ''}`;
+      return `members: ${aim.type} ${aim.count}${of}${fault.isUndone ? ', then undone' : ''}`;
     }
     case 'young-leader':
-      return `young leaders die ${fault.moment} ${fault.call} (${fault.how})`;
+      return `new leaders crash ${fault.moment} ${fault.call} (${fault.how})`;
     case 'young-voter':
-      return `young voters die ${fault.moment} ${fault.call} (${fault.how})`;
+      return `voters crash ${fault.moment} ${fault.call} (${fault.how})`;
     case 'snapshot-sender':
-      return `who sends a snapshot dies ${fault.moment} ${fault.call} (${fault.how})`;
+      return `snapshot senders crash ${fault.moment} ${fault.call} (${fault.how})`;
     case 'mute-leader':
-      return `nobody hears ${fault.once === 'changing-members' ? 'leaders that change members' : 'young leaders'}`;
+      return `mute ${fault.once === 'changing-members' ? 'leaders that change members' : 'new leaders'}`;
     case 'power-failure':
       return `power failure, ${who(fault.victims)}`;
     case 'transfer':
@@ -93,7 +95,7 @@ export function describe(what: FaultKind, resolved?: ResolvedFault): string {
     case 'copied-directory':
       return `copied directory, ${who(fault.victims)}`;
     case 'forged-values':
-      return 'values that look like a log';
+      return 'values that contain forged WAL batches';
     case 'lost-directory':
       return `lost directory, ${who(fault.victims)}`;
     case 'disk':
@@ -107,7 +109,7 @@ function who(victims: Victims): string {
   return typeof victims === 'string' ? victims : victims.join(' ');
 }
 
-/** Undoes whatever faults may have left, whoever made them. */
+/** Heals all links, resumes all paused nodes and starts all stopped nodes. */
 export async function healAll(cluster: SimCluster): Promise<void> {
   await cluster.links.healAll();
   for (const node of cluster.nodes) await cluster.processes.resume(node);
@@ -127,7 +129,7 @@ async function inject(
 ): Promise<AsyncDisposable | undefined> {
   switch (what.type) {
     case 'nemesis': {
-      const nemesis = defined(nemeses.get(what.kind), `there is a nemesis ${what.kind}`);
+      const nemesis = defined(nemeses.get(what.kind), `nemesis ${what.kind} exists`);
       const resolved =
         what.pinned === undefined ? resolve(cluster, what, random) : resolvedFault(what.pinned);
       if (resolved === undefined || !namesKnown(cluster.nodes, what.kind, resolved)) {
@@ -144,8 +146,8 @@ async function inject(
 }
 
 /**
- * Whether a fault's value can be read, and names nodes that there are: where nodes were left out of a
- * scenario, one that was about them does not happen any more.
+ * Returns whether a fault's value is valid and names only existing nodes. Shrinking may have
+ * removed a node, and faults on that node are then skipped.
  */
 export function namesKnown(
   nodes: readonly string[],
@@ -161,7 +163,10 @@ export function namesKnown(
   }
 }
 
-/** Undefined when nobody can be named now: no leader is known, or too few vote. */
+/**
+ * Returns undefined if no victims can be chosen now, because there is no leader or there are too
+ * few voters.
+ */
 function resolve(
   cluster: SimCluster,
   what: { readonly kind: string; readonly shape: string },
@@ -176,14 +181,14 @@ function resolve(
   return shape.resolve({ nodes, voters, first, leader: leaderOf(cluster) }, random);
 }
 
-/** A fault that hits these, whoever leads. */
+/** Converts fixed victims into a resolved fault that is independent of the leader. */
 export function resolvedFault({ victims, value }: PinnedFault): ResolvedFault {
   return { victims: victims.map(name), leader: undefined, value };
 }
 
-/** @throws InvariantError when there is none: files are checked as they are read */
+/** @throws InvariantError if the shape does not exist; files are validated when they are read */
 export function shapeOf({ kind, shape }: { kind: string; shape: string }): NemesisShape {
-  const nemesis = defined(nemeses.get(kind), `there is a nemesis ${kind}`);
+  const nemesis = defined(nemeses.get(kind), `nemesis ${kind} exists`);
   const found = nemesis.shapes.find((one) => one.shape === shape);
   return defined(found, `${kind} has a shape ${shape}`);
 }

@@ -9,7 +9,7 @@ import { QUICK_RESTARTS } from '../testing/plain-profile.ts';
 
 const ms = (min: number, max: number) => ({ minNs: min * MILLISECOND, maxNs: max * MILLISECOND });
 
-/** Five ordinary machines, ten seconds of 50 operations each. */
+/** Creates a scenario of five nodes that runs 50 operations per second for ten seconds. */
 function scenario(seed: string, faults: readonly ScheduledFault[]): Scenario {
   return {
     seed,
@@ -29,7 +29,7 @@ function scenario(seed: string, faults: readonly ScheduledFault[]): Scenario {
   };
 }
 
-test('an invariant breaks where the history of the clients is linearizable: nobody lost power', async () => {
+test('an invariant catches acknowledging before fsync although the client history is linearizable', async () => {
   const calm = scenario('1', []);
   const defect = planted('acknowledge-before-fsync');
   const { violation, verdict } = await runScenario(calm, defect);
@@ -38,12 +38,12 @@ test('an invariant breaks where the history of the clients is linearizable: nobo
     section: 'Raft §5.3, Figure 2 (persistent state)',
   });
   expect(violation?.sentence).toMatch(
-    /^n\d acknowledged index \d+ to n\d, leader of term 1, .* but on the disk of n\d is nothing$/,
+    /^n\d acknowledged index \d+ to n\d, leader of term 1, .* n\d holds nothing$/,
   );
-  expect(verdict, 'the run ended there').toBeUndefined();
+  expect(verdict, 'the violation ended the run').toBeUndefined();
 
   const whole = await runScenario(calm, { ...defect, checksHistoryOnly: true });
-  expect(whole.violation, 'the checker alone sees nothing').toBeUndefined();
+  expect(whole.violation, 'the history check alone finds nothing').toBeUndefined();
   expect(whole.verdict?.valid).toBe(true);
   expect(whole.history.filter(({ type }) => type === 'ok').length).toBeGreaterThan(300);
 });
@@ -57,7 +57,7 @@ function kills(): readonly ScheduledFault[] {
   }));
 }
 
-/** Messages come late and twice, everywhere. */
+/** Delays and duplicates messages on all links. */
 function late(seed: string): readonly ScheduledFault[] {
   const trouble = { lossRate: 0, duplicateRate: 0.2, reorderRate: 0.2, lateNsMax: SECOND };
   const links = { of: 'all', direction: 'sent' } as const;
@@ -68,8 +68,8 @@ function late(seed: string): readonly ScheduledFault[] {
 const DIES = { type: 'crash', how: 'kill', moment: 'after', again: 0 } as const;
 
 /**
- * Leaders come and go: every few hundred milliseconds the leader dies in the middle of its messages,
- * or is cut off. So logs differ, votes are asked again and again, and old leaders still believe.
+ * Crashes or isolates the leader every few hundred milliseconds, which produces divergent logs,
+ * repeated elections and stale leaders.
  */
 function churn(seed: string): readonly ScheduledFault[] {
   const random = makeRandom(seed).fork('churn');
@@ -90,17 +90,18 @@ function churn(seed: string): readonly ScheduledFault[] {
   return faults;
 }
 
-/** Leaders send one entry at a time, clocks run wrong, and who died is back at once. */
+/** Combines leader churn with one entry per append, clock drift and fast restarts. */
 function churned(seed: string): Scenario {
   const { profile, ...rest } = scenario(seed, churn(seed));
   const node = { ...profile.node, maxEntriesPerAppend: 1 };
   return { ...rest, profile: { ...profile, restartNs: ms(1, 200), driftPpmMax: 100_000, node } };
 }
 
-/** Few of them show what needs several things at once. */
+/** Only a few seeds trigger a bug that needs several coincidences. */
 const SEEDS_MAX = 300;
 
-// The search begins at a seed that shows it today. A change of the node may move that: others follow.
+// Each search starts at a seed that currently triggers the bug. If the node changes, later seeds
+// are tried.
 test.each([
   ['vote-twice', 'vote-kept', 1, (seed: string) => scenario(seed, kills())],
   ['forget-vote', 'vote-kept', 142, churned],
@@ -113,7 +114,7 @@ test.each([
     1,
     (seed: string) => scenario(seed, late(seed)),
   ],
-])('%s is caught by %s, where the node as it is breaks nothing', async (...row) => {
+])('the planted bug %s violates %s in a scenario that the correct node passes', async (...row) => {
   const [name, invariant, first, of] = row;
   for (let seed = first; seed < first + SEEDS_MAX; seed++) {
     const drawn = of(String(seed));
@@ -124,17 +125,17 @@ test.each([
     expect(sound.violation, `seed ${seed}`).toBeUndefined();
     return;
   }
-  expect.unreachable(`${name} stays unseen over ${SEEDS_MAX} seeds`);
+  expect.unreachable(`${name} was not found in ${SEEDS_MAX} seeds`);
 });
 
-test('a cluster that works has a leader, progress, and few elections that nobody needed', async () => {
+test('a correct cluster under leader kills makes progress with few needless elections', async () => {
   const { liveness, violation } = await runScenario(scenario('2', kills()));
   expect(violation).toBeUndefined();
   expect(liveness.requests).toBeGreaterThan(300);
   expect(liveness.failedRequests / liveness.requests).toBeLessThan(0.5);
   expect(liveness.elections).toBeGreaterThanOrEqual(8);
   expect(liveness.needlessElections).toBeLessThan(liveness.elections / 4);
-  // A killed leader is missed for an election timeout, and replaced within a few.
+  // A killed leader goes unnoticed for one election timeout and is replaced within a few.
   expect(liveness.leaderlessNsMax).toBeGreaterThan(150 * MILLISECOND);
   expect(liveness.leaderlessNsMax).toBeLessThan(3 * SECOND);
 });

@@ -6,7 +6,7 @@ import { runScenario, type ScenarioResult } from './run-scenario.ts';
 import type { Scenario, ScheduledFault } from './scenario.ts';
 import { drawScenario } from './swarm/swarm.ts';
 
-/** n1's clock is slow, and those of the others fast, by this much. */
+/** The clock of n1 is slow by this much, and the other clocks are fast by this much. */
 const DRIFT_PPM = 300_000;
 
 function drift(node: string, partsPerMillion: number): ScheduledFault {
@@ -18,7 +18,7 @@ function sim(atNs: number, durationNs: number, fault: SimFault): ScheduledFault 
   return { atNs, durationNs, seed: `${fault.type} ${atNs}`, what: { type: 'sim', fault } };
 }
 
-/** Again and again n1 is made the leader, and then cut off, where clients go on reading. */
+/** Repeatedly makes n1 the leader and then isolates it while clients keep reading. */
 function scenario(seed: string, leaseDriftPpm: number): Scenario {
   const faults = [drift('n1', -DRIFT_PPM), drift('n2', DRIFT_PPM), drift('n3', DRIFT_PPM)];
   for (let atNs = SECOND; atNs < 19 * SECOND; atNs += 2 * SECOND) {
@@ -60,7 +60,7 @@ async function runsWith(leaseDriftPpm: number): Promise<readonly ScenarioResult[
   return runs;
 }
 
-test('clocks as wrong as nodes are told: leases serve reads, and every read is right (thesis §6.4.1)', async () => {
+test('lease reads are linearizable if clock drift stays within the configured bound (thesis §6.4.1)', async () => {
   for (const { violation, coverage, verdict } of await runsWith(DRIFT_PPM)) {
     expect(violation).toBeUndefined();
     expect(verdict?.valid).toBe(true);
@@ -70,12 +70,12 @@ test('clocks as wrong as nodes are told: leases serve reads, and every read is r
   }
 });
 
-test('the same clocks, where nodes are told of less: it is caught (thesis §6.4.1)', async () => {
+test('clock drift beyond the configured bound violates lease-exclusive (thesis §6.4.1)', async () => {
   const violations = (await runsWith(DRIFT_PPM / 100)).map(({ violation }) => violation?.invariant);
   expect(violations).toEqual(SEEDS.map(() => 'lease-exclusive'));
 });
 
-test('seeds with leases have clocks that keep to the bound, and none that jumps', () => {
+test('scenarios with leases keep clock drift within the bound and have no clock jumps', () => {
   const seeds = Array.from({ length: 200 }, (_, seed) => drawScenario(String(seed)));
   const leased = seeds.filter(({ load }) => load.leaseShare !== undefined);
   expect(leased.length).toBeGreaterThan(40);

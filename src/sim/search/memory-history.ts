@@ -7,7 +7,7 @@ import type {
   StartedOperation,
 } from '../../harness/interpreter/ports.ts';
 
-/** The history of a simulated run, in memory. */
+/** Records the history of a simulated run in memory. */
 export class MemoryHistory implements OperationRecorder {
   readonly events: HistoryEvent[] = [];
   readonly #clock: Clock;

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { plural } from '../../lib/text.ts';
 import { defined } from '../../lib/assert.ts';
 import { nodeId } from '../../raft/core/types.ts';
 import type { Defect } from '../../raft/defects/defect.ts';
@@ -17,7 +18,7 @@ const ROOT = join(import.meta.dirname, '../../..');
 const BUGS = join(ROOT, 'docs/planted-bugs.md');
 const TRACES = join(ROOT, 'docs/simulator-traces.md');
 const FORGET_VOTE = readScenarioFile(join(ROOT, 'src/sim/search/testdata/forget-vote.json'));
-/** Where the story on the page begins, in seconds of simulated time. */
+/** The simulated time, in seconds, at which the documented trace excerpt starts. */
 const STORY_BEGINS = 0.476;
 
 async function traced(
@@ -39,7 +40,7 @@ async function traced(
   return { lines, run };
 }
 
-test('the table in docs/planted-bugs.md is what the code says (vitest -u writes it)', async () => {
+test('the table in docs/planted-bugs.md matches the code (vitest -u updates it)', async () => {
   const bugs = table([
     [
       'planted bug',
@@ -56,9 +57,9 @@ test('the table in docs/planted-bugs.md is what the code says (vitest -u writes 
   await expect(page).toMatchFileSnapshot(BUGS);
 });
 
-test('the trace in docs/simulator-traces.md is that of the run it names (vitest -u writes it)', async () => {
+test('the trace in docs/simulator-traces.md matches its scenario (vitest -u updates it)', async () => {
   const { lines, run } = await traced(FORGET_VOTE, 'forget-vote');
-  // When the simulator has changed so that this run does not fail any more, shrink another one.
+  // If a simulator change makes this run pass, shrink a new failing scenario.
   expect(run.violation?.invariant).toBe('vote-kept');
   const [, names = '', ...events] = lines;
   const end = events.filter((line) => Number.parseFloat(line) >= STORY_BEGINS);
@@ -73,7 +74,7 @@ function rowOf({ name, clientSees, source, seenWith }: Defect): readonly string[
     `${name} is in the corpus`,
   );
   const [rule = '', systems = ''] = source.split('; ');
-  // Which of their issues it was stands beside the bug in the code.
+  // The issue numbers stay in the code, next to each bug.
   const named = systems.split(', ').map((system) => system.replace(/( PR)?#\d+$/, ''));
   const nodes = scenario.nodes + (scenario.spares ?? 0);
   return [
@@ -82,15 +83,13 @@ function rowOf({ name, clientSees, source, seenWith }: Defect): readonly string[
     rule,
     [...new Set(named)].join(', '),
     `\`${finds}\``,
-    `${counted(nodes, 'node')}, ${counted(scenario.faults.length, 'fault')}`,
+    `${plural(nodes, 'node')}, ${plural(scenario.faults.length, 'fault')}`,
     seenWith === undefined ? '' : 'yes',
   ];
 }
 
-function counted(count: number, what: string): string {
-  return `${count} ${what}${count === 1 ? '' : 's'}`;
-}
 
-test('the reference node, in the schedule that makes a node forget its vote, keeps it', async () => {
+
+test('the correct node passes the scenario that exposes forget-vote', async () => {
   expect((await runScenario(FORGET_VOTE)).violation).toBeUndefined();
 });

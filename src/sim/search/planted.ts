@@ -5,9 +5,9 @@ import type { ScenarioOptions } from './run-scenario.ts';
 import type { Constraints } from './swarm/swarm.ts';
 
 /**
- * What a node with this defect runs on; without a name, what the paper's does.
+ * Returns the scenario options that plant the named bug, or none without a name.
  *
- * @throws InvariantError when there is no such defect
+ * @throws InvariantError if the bug does not exist
  */
 export function planted(name: string | undefined): Pick<ScenarioOptions, 'rules' | 'planted'> {
   if (name === undefined) return {};
@@ -25,10 +25,10 @@ export function planted(name: string | undefined): Pick<ScenarioOptions, 'rules'
 }
 
 /**
- * Where a defect is looked for: where few runs would touch it, all are of a sort that does. What is asked
- * for wins.
+ * Adds the constraints that a planted bug needs to be reachable, unless the caller has set any of
+ * them.
  *
- * @throws InvariantError when there is no such defect
+ * @throws InvariantError if the bug does not exist
  */
 export function soughtWith(name: string | undefined, constraints: Constraints = {}): Constraints {
   if (name === undefined) return constraints;
@@ -40,5 +40,5 @@ export function soughtWith(name: string | undefined, constraints: Constraints = 
 }
 
 function defectOf(name: string): Defect {
-  return defined(DEFECTS.get(name), `there is a defect ${name}`);
+  return defined(DEFECTS.get(name), `defect ${name} exists`);
 }

@@ -2,15 +2,15 @@ import type { Conversation } from '../../lib/threads/thread.ts';
 import type { SeedOutcome } from './run-seed.ts';
 import type { Constraints } from './swarm/swarm.ts';
 
-/** A thread of the pool runs a seed and says how that ended. */
+/** The protocol of a worker thread that runs a seed and returns its outcome. */
 export interface SeedThread extends Conversation {
   readonly question: {
     readonly seed: string;
     readonly constraints: Constraints;
-    /** Name of a planted one. */
+    /** The name of the planted bug, if any. */
     readonly defect: string | undefined;
   };
   readonly answer: SeedOutcome;
-  /** Simulated time that the run has reached, in nanoseconds. */
+  /** The simulated time that the run has reached, in nanoseconds. */
   readonly progress: number;
 }

@@ -1,10 +1,10 @@
-// A thread that runs seeds. A simulated run depends on nothing of the thread it runs on.
+// The worker thread that runs seeds. A simulated run is independent of the thread that runs it.
 import { Host } from '../../lib/threads/host.ts';
 import { planted } from './planted.ts';
 import type { SeedThread } from './pool-messages.ts';
 import { outcomeOf, runSeed } from './run-seed.ts';
 
-/** Between two reports of a thread that is at work. */
+/** The interval between progress reports. */
 const REPORT_MS = 200;
 const NS_PER_US = 1000;
 
@@ -22,7 +22,7 @@ host.serve(async ({ seed, constraints, defect }) => {
   return outcomeOf(seed, run, cpuNs() - before);
 });
 
-/** Of this thread alone. */
+/** Returns the CPU time of this thread only. */
 function cpuNs(): number {
   const { user, system } = process.threadCpuUsage();
   return (user + system) * NS_PER_US;

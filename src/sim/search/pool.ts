@@ -7,24 +7,26 @@ import type { SeedOutcome } from './run-seed.ts';
 import type { Constraints } from './swarm/swarm.ts';
 
 const PROGRAM = new URL('./pool-thread.ts', import.meta.url);
-/** Of a thread's heap: a run holds its history, its logs and its disks. */
+/** The heap limit of a worker. A run holds its history, logs and disks in memory. */
 const HEAP_MEBIBYTES_MAX = 1024;
-/** A thread that works reports several times a second. */
+/**
+ * The silence after which a worker counts as stuck. A healthy one reports several times per second.
+ */
 const PATIENCE_NS = 120 * SECOND;
 
 export interface LaneOptions {
   readonly constraints: Constraints;
-  /** Name of a planted one. */
+  /** The name of the planted bug, if any. */
   readonly defect: string | undefined;
-  /** Called with the simulated time of the run under way. */
+  /** Called with the simulated time of the current run. */
   readonly onProgress: (simulatedNs: number) => void;
-  /** The threads' program; a test's own. */
+  /** Replaces the worker program in tests. */
   readonly program?: URL | undefined;
   /** How long a thread may be silent before it counts as stuck. Default 120 s. */
   readonly patienceNs?: number | undefined;
 }
 
-/** One thread, which runs one seed after the other. Disposal ends it, whatever it does. */
+/** A worker thread that runs one seed at a time. Disposal terminates it, even during a run. */
 export class Lane implements AsyncDisposable {
   readonly #options: LaneOptions;
   readonly #patienceNs: number;
@@ -44,10 +46,10 @@ export class Lane implements AsyncDisposable {
   }
 
   /**
-   * Runs a seed to its end.
+   * Runs one seed.
    *
-   * @throws UserError (`infrastructure`, GONG-E158) when the thread dies or is stuck; InvariantError
-   *   when the run throws what is no violation
+   * @throws UserError (`infrastructure`, GONG-E158) if the thread dies or is stuck; InvariantError
+   *   if the run throws anything but a violation
    */
   async run(seed: string): Promise<SeedOutcome> {
     const { constraints, defect } = this.#options;
@@ -55,14 +57,14 @@ export class Lane implements AsyncDisposable {
       return await this.#thread.ask({ seed, constraints, defect }, this.#patienceNs);
     } catch (cause) {
       if (!(cause instanceof ThreadLostError)) {
-        throw new InvariantError(`seed ${seed} ended by a bug in Gong`, { cause });
+        throw new InvariantError(`seed ${seed} hit a bug in Gong`, { cause });
       }
       throw new UserError({
         kind: 'infrastructure',
         code: 'GONG-E158',
-        what: `the thread that ran seed ${seed} is gone`,
+        what: `the worker thread for seed ${seed} died or stopped responding`,
         why: cause.message,
-        fix: `see what that seed does: gong sim --seed ${seed}`,
+        fix: `run that seed alone: gong sim --seed ${seed}`,
       });
     }
   }

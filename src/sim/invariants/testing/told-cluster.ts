@@ -22,13 +22,13 @@ import { ViolationError, type Violation } from '../../violation.ts';
 import { makeInvariants } from '../invariants.ts';
 import type { InvariantPorts } from '../report.ts';
 
-/** An entry whose content is its index and term, or `text`. */
+/** Creates a command entry whose content defaults to its index and term. */
 export function entry(index: number, at: number, text: string = `${index}/${at}`): Entry {
   const data = new TextEncoder().encode(text);
   return { index: logIndex(index), term: term(at), kind: 'command', data };
 }
 
-/** An entry that lets these vote. */
+/** Creates a configuration entry. */
 export function members(
   index: number,
   at: number,
@@ -44,7 +44,7 @@ export function members(
   return { index: logIndex(index), term: term(at), kind: 'configuration', data };
 }
 
-/** A log by the terms of its entries, from index 1. */
+/** Creates a log from the terms of its entries, starting at index 1. */
 export function logOf(...terms: readonly number[]): readonly Entry[] {
   return terms.map((at, position) => entry(position + 1, at));
 }
@@ -53,7 +53,7 @@ export function hard(at: number, votedFor?: string): HardState {
   return { term: term(at), votedFor: votedFor === undefined ? undefined : nodeId(votedFor) };
 }
 
-/** What a step says, where it differs from a follower's that has nothing to say. */
+/** The output of a scripted step. Omitted fields keep their previous value or are empty. */
 export interface Said {
   readonly role?: Role;
   readonly term?: number;
@@ -61,11 +61,11 @@ export interface Said {
   readonly entries?: readonly Entry[];
   readonly hard?: HardState;
   readonly last?: number;
-  /** Whom it grants its vote in its term. */
+  /** The candidate to which the node grants its vote. */
   readonly votes?: string;
-  /** Reads that it confirms. */
+  /** The ids of the reads that the node confirms. */
   readonly reads?: readonly number[];
-  /** Reads that it serves by its lease. */
+  /** The ids of the reads that the node serves by its lease. */
   readonly leaseReads?: readonly number[];
   readonly messages?: readonly Envelope[];
 }
@@ -87,18 +87,18 @@ interface Told {
 }
 
 /**
- * Observer calls by hand, as a cluster would make them: what is not said stays as it was. Each
- * node has one WAL file, in which each batch takes a hundred bytes.
+ * Makes the observer calls of a cluster from a script, to test invariants. Each node has one WAL
+ * file, in which each batch takes 100 bytes.
  */
 export class ToldCluster {
   readonly violations: Violation[] = [];
-  /** Told of everything; a test may put another one in its place for a while. */
+  /** The observer that receives all calls. A test may replace it temporarily. */
   observer: Required<SimObserver>;
   readonly #nodes = new Map<string, Told>();
   readonly #initial: Configuration;
   #requests = 0;
 
-  /** @param make - what is told of it */
+  /** @param make - creates the observer under test */
   constructor(size: number, make: (parts: Parts) => SimObserver = makeInvariants) {
     const nodes = Array.from({ length: size }, (_, i) => nodeId(`n${i + 1}`));
     this.#initial = makeConfiguration(nodes);
@@ -114,13 +114,13 @@ export class ToldCluster {
       this.start(node, { hardState: hard(0), base: LOG_START, entries: [] });
   }
 
-  /** The invariant that broke, with its sentence; undefined while all hold. */
+  /** The first violation as `invariant: explanation`, or undefined if there is none. */
   get broken(): string | undefined {
     const [first] = this.violations;
     return first === undefined ? undefined : `${first.invariant}: ${first.sentence}`;
   }
 
-  /** The next life, with what it found; by default what the last one had in memory. */
+  /** Starts the next incarnation. By default it recovers what the previous one had in memory. */
   start(id: string, found?: Partial<Restored>): this {
     const before = this.#nodes.get(id);
     const restored: Restored = {
@@ -143,13 +143,13 @@ export class ToldCluster {
   }
 
   stop(id: string, stop: Stop = { type: 'power-failure' }): this {
-    this.observer.stopped(this.#told(id).life, stop);
+    this.observer.stopped(this.#node(id).life, stop);
     return this;
   }
 
-  /** One step, and its records are written; `sync` makes them durable. */
+  /** Performs one step and writes its records. `sync` makes them durable. */
   step(id: string, said: Said, inputs: readonly Input[] = []): this {
-    const told = this.#told(id);
+    const told = this.#node(id);
     const { entries = [], hard: hardState } = said;
     told.role = said.role ?? told.role;
     told.term = said.term ?? told.term;
@@ -197,29 +197,31 @@ export class ToldCluster {
   }
 
   write(id: string, ...records: readonly WalRecords[]): this {
-    const told = this.#told(id);
+    const told = this.#node(id);
     told.end += 100;
     this.observer.written(told.life, 'wal', told.end, records);
     return this;
   }
 
-  /** What was written is on the disk; `bytes` where only a part is. */
+  /** Syncs the node's WAL, entirely or up to `bytes`. */
   sync(id: string, bytes?: number): this {
-    this.observer.synced(nodeId(id), 'wal', bytes ?? this.#told(id).end);
+    this.observer.synced(nodeId(id), 'wal', bytes ?? this.#node(id).end);
     return this;
   }
 
-  /** These nodes append the same and sync it. */
+  /** Performs and syncs the same step on several nodes. */
   replicate(ids: readonly string[], said: Said): this {
     for (const id of ids) this.step(id, said).sync(id);
     return this;
   }
 
-  /** Wins an election in this term with votes of a majority, all durable; appends `own` to its log. */
+  /**
+   * Elects a node in term `at` with durable votes from a majority, and appends `own` to its log.
+   */
   elect(
     id: string,
     at: number,
-    own: readonly Entry[] = [entry(this.#told(id).log.length + 1, at)],
+    own: readonly Entry[] = [entry(this.#node(id).log.length + 1, at)],
   ): this {
     this.step(id, { role: 'candidate', term: at, hard: hard(at, id) }).sync(id);
     const voters = [...this.#nodes].filter(([name, told]) => name !== id && told.hard.term < at);
@@ -231,7 +233,7 @@ export class ToldCluster {
   }
 
   apply(id: string, ...entries: readonly (Entry | number)[]): this {
-    const { life, log } = this.#told(id);
+    const { life, log } = this.#node(id);
     for (const one of entries) {
       const applied = typeof one === 'number' ? defined(log[one - 1], `entry ${one}`) : one;
       this.observer.applied(life, applied, undefined);
@@ -245,23 +247,23 @@ export class ToldCluster {
         ? { type: 'command', command: { type: 'put', key: 'k', value: '1' } }
         : { type: 'read', key: 'k', consistency: what === 'read' ? 'linearizable' : 'stale' };
     this.#requests += 1;
-    this.observer.submitted(this.#told(id).life, this.#requests, request);
+    this.observer.submitted(this.#node(id).life, this.#requests, request);
     return this.#requests;
   }
 
   answer(id: string, request: number, appliedIndex: number, servedBy: string = id): this {
-    const served = { servedBy: nodeId(servedBy), term: this.#told(servedBy).term, appliedIndex };
+    const served = { servedBy: nodeId(servedBy), term: this.#node(servedBy).term, appliedIndex };
     const answer: Answer = { type: 'ok', value: null, applied: true, ...served };
-    this.observer.answered(this.#told(id).life, request, answer);
+    this.observer.answered(this.#node(id).life, request, answer);
     return this;
   }
 
   lifeOf(id: string): Life {
-    return this.#told(id).life;
+    return this.#node(id).life;
   }
 
-  #told(id: string): Told {
-    return defined(this.#nodes.get(id), `there is a node ${id}`);
+  #node(id: string): Told {
+    return defined(this.#nodes.get(id), `node ${id} exists`);
   }
 }
 
@@ -270,7 +272,7 @@ function grant(to: string, at: number): Envelope {
   return { to: nodeId(to), message };
 }
 
-/** `from` asks for a vote in this term, with a log that ends with this entry. */
+/** Creates a vote request from a candidate whose log ends at `last`. */
 export function voteRequest(
   from: string,
   at: number,
@@ -281,14 +283,14 @@ export function voteRequest(
   return { type: 'message', from: nodeId(from), message };
 }
 
-/** `from` acknowledges up to `match` in this term. */
+/** Creates a successful append response up to index `match`. */
 export function acknowledgement(from: string, at: number, match: number): Input {
   const result = { success: true, matchIndex: logIndex(match) } as const;
   const message = { type: 'append-response', term: term(at), round: 0, result } as const;
   return { type: 'message', from: nodeId(from), message };
 }
 
-/** `from` says that it leads this term. */
+/** Creates an empty append from the leader of term `at`. */
 export function heartbeat(from: string, at: number): Input {
   const position = { index: logIndex(0), term: term(0) };
   const said = { prev: position, entries: [], leaderCommit: logIndex(0), round: 0 } as const;
@@ -296,7 +298,7 @@ export function heartbeat(from: string, at: number): Input {
   return { type: 'message', from: nodeId(from), message };
 }
 
-/** A granted vote of `from` in this term. */
+/** Creates a granted vote. */
 export function vote(from: string, at: number): Input {
   const message = { type: 'vote-response', preVote: false, term: term(at), granted: true } as const;
   return { type: 'message', from: nodeId(from), message };
