@@ -42,24 +42,24 @@ function scenario(seed: string): Scenario {
   };
 }
 
-test('the reference node keeps its promise through a partition, a kill and a power failure', async () => {
+test('the reference node stays linearizable through a partition, a kill and a power failure', async () => {
   const result = await runScenario(scenario('1'));
   expect(result.violation).toBeUndefined();
   expect(result.verdict?.valid).toBe(true);
   expect(result.history.filter(({ type }) => type === 'ok').length).toBeGreaterThan(500);
 });
 
-test('the same scenario gives the same history, event by event', async () => {
+test('the same scenario produces the same result and history', async () => {
   const [first, second] = [await runScenario(scenario('2')), await runScenario(scenario('2'))];
   expect(second).toEqual(first);
   expect((await runScenario(scenario('3'))).history).not.toEqual(first.history);
 });
 
-test('a fault that cannot be done ends the run at once, with its own error', async () => {
+test('a fault with an invalid value fails the run immediately with its own error', async () => {
   const pinned = { victims: ['n1'], value: { groups: [[], ['n1', 'n2']] } };
   const what = { type: 'nemesis', kind: 'partition', shape: 'one', pinned } as const;
   const fault = { atNs: SECOND, durationNs: SECOND, seed: 'a', what };
-  // The bound would come before the end: nobody would have waited for the fault by then.
+  // The event limit would be hit first if the error surfaced only at the end of the run.
   const running = runScenario({ ...scenario('1'), faults: [fault] }, { eventsMax: 5000 });
-  await expect(running).rejects.toThrow('a partition fault cannot be');
+  await expect(running).rejects.toMatchObject({ code: 'GONG-E131' });
 });

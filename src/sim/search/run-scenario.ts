@@ -31,61 +31,64 @@ import { MemoryHistory } from './memory-history.ts';
 import { nodesOf, type Scenario, type ScheduledFault } from './scenario.ts';
 import { decideHistory, type HistoryVerdict } from './verdict.ts';
 
-/** The name of what breaks when the clients' history is not linearizable. */
+/** The invariant id reported for a non-linearizable client history. */
 export const LINEARIZABILITY = 'linearizability';
 
 /** How long a cluster may take to elect its first leader, in maximum election timeouts. */
 const FIRST_ELECTION_TIMEOUTS = 20;
-/** A run that needs more per simulated second goes round in circles. */
+/** A run with more events per simulated second is considered to be in a livelock. */
 const EVENTS_PER_SECOND_MAX = 200_000;
 
 export interface ScenarioOptions {
   readonly rules?: Rules;
   readonly planted?: PlantedParts;
   readonly observers?: readonly SimObserver[];
-  /** More observers, for those that need the time. */
+  /** Creates further observers that need the simulation's clock. */
   readonly observe?: (sim: Simulation) => readonly SimObserver[];
-  /** Goes on where an invariant breaks or a bound is missed: what does the checker alone make of it? */
+  /** Disables invariants and liveness checks, to show what the history checker finds alone. */
   readonly checksHistoryOnly?: boolean;
-  /** By default it is; who looks for the break of an invariant can save the work. */
+  /**
+   * Whether to check the history. Defaults to true; a search for an invariant violation can skip
+   * the work.
+   */
   readonly isHistoryDecided?: boolean;
-  /** A run that needs more events than these throws. */
+  /** The run throws if it needs more events than this. */
   readonly eventsMax?: number;
-  /** Called every few thousand events, to let others have the thread; throws to end the run. */
+  /** Called every few thousand events to yield to the event loop. It may throw to abort the run. */
   readonly breathe?: (() => Promise<void>) | undefined;
-  /** Called now and then with the simulated time. */
+  /** Called periodically with the simulated time. */
   readonly onProgress?: (simulatedNs: number) => void;
 }
 
-/** A fault that came: `fault` is one of the scenario's. */
+/** A scheduled fault that was injected, with its resolved victims. */
 export interface InjectedFault {
   readonly fault: ScheduledFault;
   readonly resolved: ResolvedFault;
 }
 
 export interface ScenarioResult {
-  /** The first thing that went wrong: an invariant, liveness, or a history that is not linearizable. */
+  /** The first violation of an invariant, a liveness bound or linearizability. */
   readonly violation: Violation | undefined;
   readonly history: readonly HistoryEvent[];
-  /** Undefined when an invariant ended the run before, or nobody asked. */
+  /** Undefined if a violation ended the run early or the history was not checked. */
   readonly verdict: HistoryVerdict | undefined;
   readonly simulatedNs: number;
-  /** Of the simulation, not of the history. */
+  /** The number of simulation events, not of history events. */
   readonly events: number;
-  /** How often each thing happened, by the names of `COVERAGE`. */
+  /** The value of each `COVERAGE` counter. */
   readonly coverage: Counts;
   readonly liveness: LivenessFigures;
-  /** Faults of `nemesis/` that came, in the order in which they did, with their victims. */
+  /** The injected nemesis faults, in injection order. */
   readonly injected: readonly InjectedFault[];
-  /** When clients began: times of faults and operations count from here. */
+  /** The start time of the clients. The times of faults and operations are relative to it. */
   readonly clientsBeganNs: number;
 }
 
 /**
- * Runs a scenario to its end, or to the event that breaks an invariant. The end comes after a bounded
- * number of events, and the history is decided under a bound of work: nothing depends on a clock.
+ * Runs a scenario to its end or to the first violation. Both the run and the history check are
+ * bounded by work, so the result never depends on a real clock.
  *
- * @throws what is no violation: a bug of the simulation
+ * @throws any error other than a violation, which indicates a bug in the simulator
  */
 export async function runScenario(
   scenario: Scenario,
@@ -166,7 +169,10 @@ function illegal(verdict: HistoryVerdict | undefined, atNs: number): Violation |
   };
 }
 
-/** Tells about once per simulated second. It adds no event: a run is the same whether anybody listens. */
+/**
+ * Reports progress about once per simulated second. It schedules no events, so it does not affect
+ * the run.
+ */
 function progress(sim: Simulation, tell: ScenarioOptions['onProgress']): readonly SimObserver[] {
   if (tell === undefined) return [];
   let nextNs = SECOND;
@@ -186,7 +192,9 @@ interface Play {
   readonly history: MemoryHistory;
   readonly injected: InjectedFault[];
   readonly began: { atNs: number };
-  /** A disk has lost writes, as `raft.fsync` allows it: whether all goes on is not asked any more. */
+  /**
+   * Returns whether a disk lost writes as `raft.fsync` allows. Liveness is then no longer required.
+   */
   readonly hasLost: () => boolean;
   readonly options: ScenarioOptions;
 }
@@ -225,13 +233,13 @@ async function play(parts: Play): Promise<void> {
       })
     : undefined;
   const ending = sim.sleep(durationNs).then(() => ended.abort());
-  // Together from the start: what fails before the end, fails the run then.
+  // Await all together, so that an early error fails the run immediately.
   const [firstProcess] = await Promise.all([clients.working, faulting, proving, ending]);
   await healAll(cluster);
   const calmNs = Math.max(SECOND, 5 * profile.node.electionTimeout.maxNs);
   if (isLivenessAsked()) {
     await proveLiveness(sim, cluster);
-    // What was asked for last, another leader perhaps, comes to its end.
+    // Let a pending request, such as a leadership transfer, finish.
     await sim.sleep(profile.node.electionTimeout.maxNs);
     await proveSteadiness(sim, cluster, calmNs);
     await proveLivenessWithoutLeader(sim, cluster);

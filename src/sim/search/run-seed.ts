@@ -7,12 +7,12 @@ import { runScenario, type ScenarioOptions, type ScenarioResult } from './run-sc
 import type { Scenario } from './scenario.ts';
 import { type Constraints, drawScenario } from './swarm/swarm.ts';
 
-/** One seed's run, whole: with its history, and the scenario that shows it again. */
+/** The full result of one seed, including the scenario that reproduces it. */
 export interface SeedRun extends ScenarioResult {
   readonly scenario: Scenario;
 }
 
-/** Draws a seed's scenario and runs it, in this thread. */
+/** Draws the scenario of a seed and runs it in this thread. */
 export async function runSeed(
   seed: string,
   constraints: Constraints = {},
@@ -22,24 +22,23 @@ export async function runSeed(
   return { scenario, ...(await runScenario(scenario, options)) };
 }
 
-/** What a hunt keeps of a run. */
+/** The summary of one run that a search keeps. */
 export interface SeedOutcome {
   readonly seed: string;
   readonly violation: Violation | undefined;
   readonly simulatedNs: number;
-  /** CPU time of the thread that ran it. */
+  /** The CPU time of the thread that ran the seed. */
   readonly cpuNs: number;
   readonly events: number;
   readonly operations: number;
   readonly coverage: Counts;
   readonly liveness: LivenessFigures;
-  /** Keys whose history was given up: neither right nor wrong. */
+  /** The number of keys whose history check gave up. */
   readonly undecided: number;
-  /** Of the history and the number of events: the same on every thread and every machine. */
+  /** A hash of the history and the event count, identical on every thread and machine. */
   readonly digest: string;
 }
 
-/** @param cpuNs - what the run cost */
 export function outcomeOf(seed: string, run: ScenarioResult, cpuNs: number): SeedOutcome {
   const { violation, simulatedNs, events, history, verdict } = run;
   return {
@@ -56,14 +55,14 @@ export function outcomeOf(seed: string, run: ScenarioResult, cpuNs: number): See
   };
 }
 
-/** Two runs with the same digest did the same, event by event, as far as anybody can see. */
+/** Hashes a run. Two runs with the same digest are indistinguishable to clients. */
 export function digestOf(history: readonly HistoryEvent[], events: number): string {
   const hash = createHash('sha256');
   for (const event of history) hash.update(JSON.stringify(event));
   return hash.update(String(events)).digest('hex').slice(0, 16);
 }
 
-/** One for several runs, in their order. */
+/** Hashes the digests of several runs, in order. */
 export function digestOfAll(outcomes: readonly SeedOutcome[]): string {
   const hash = createHash('sha256');
   for (const { seed, digest } of outcomes) hash.update(`${seed} ${digest}\n`);

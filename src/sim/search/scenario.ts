@@ -2,9 +2,9 @@ import type { Json } from '../../../checker/index.ts';
 import type { SimFault } from '../faults/faults.ts';
 import type { SimProfile } from '../profile.ts';
 
-/** A fault of a simulated run: when, for how long, and what. Victims are drawn from its own seed. */
+/** A fault in a scenario. Its victims are drawn from its own seed. */
 export interface ScheduledFault {
-  /** Nanoseconds since clients began. */
+  /** The start time, relative to the start of the clients. */
   readonly atNs: number;
   readonly durationNs: number;
   readonly seed: string;
@@ -12,73 +12,76 @@ export interface ScheduledFault {
 }
 
 export type FaultKind =
-  /** One of `nemesis/`, as in a real run. */
+  /** A fault from `nemesis/`, as in a real run. */
   | {
       readonly type: 'nemesis';
       readonly kind: string;
       readonly shape: string;
-      /** Absent: the shape says whom it hits, when it comes. Present: these, whoever leads then. */
+      /** Fixed victims. If absent, the shape chooses the victims at injection. */
       readonly pinned?: PinnedFault;
     }
-  /** What only a simulation can do. */
+  /** A simulator-only fault. */
   | { readonly type: 'sim'; readonly fault: SimFault };
 
-/** Whom a fault of `nemesis/` hits, and how: what its shape made of it when it came. */
+/** The fixed victims and value of a nemesis fault, as its shape once resolved them. */
 export interface PinnedFault {
   readonly victims: readonly string[];
   readonly value: Json;
 }
 
-/** An operation that is asked at its time, through a client of its own. */
+/** A scripted operation, which a dedicated client sends at a fixed time. */
 export interface ScheduledOperation {
-  /** Nanoseconds since clients began. */
+  /** The send time, relative to the start of the clients. */
   readonly atNs: number;
-  /** Whom the client asks. */
+  /** The node that receives the request. */
   readonly node: string;
   readonly f: string;
   readonly key?: string;
   readonly value: Json;
 }
 
-/** What clients do. */
+/** The client load of a scenario. */
 export interface ScenarioLoad {
   readonly workload: string;
   readonly concurrency: number;
   readonly keyOps: number;
-  /** Written values: unique per key (null), or so many. */
+  /** The number of distinct written values, or null for values that are unique per key. */
   readonly values: number | null;
   readonly settings: Readonly<Record<string, number>>;
-  /** Of all clients together; null for a closed loop. */
+  /** The total rate of all clients, or null for a closed loop. */
   readonly ratePerSecond: number | null;
-  /** In a closed loop: how long a client thinks between two operations, on average. By default not at all. */
+  /** The mean think time between operations in a closed loop. Defaults to 0. */
   readonly thinkNs?: number;
   readonly deadlineNs: number;
-  /** How many reads the leader's lease may serve, 0 to 1; by default none. */
+  /** The fraction of reads that request lease consistency, from 0 (the default) to 1. */
   readonly leaseShare?: number;
-  /** In place of what the workload would draw: these, in order of time. Concurrency, rate and settings mean nothing then. */
+  /**
+   * Scripted operations in time order. They replace the workload's generator, so concurrency, rate
+   * and settings are ignored.
+   */
   readonly operations?: readonly ScheduledOperation[];
 }
 
 /**
- * Everything that a simulated run depends on; plain JSON. The same scenario gives the same run, event
- * by event. `seed` names every stream of random numbers; each purpose draws from a stream of its own,
- * so that a scenario with one fault less is the same run but for that fault.
+ * All inputs of a simulated run, as plain JSON. The same scenario always produces the same events.
+ * `seed` derives a separate PRNG stream for each purpose, so removing one fault changes nothing
+ * else about the run.
  */
 export interface Scenario {
   readonly seed: string;
-  /** That the cluster begins with. */
+  /** The number of initial members. */
   readonly nodes: number;
-  /** So many more start empty, members of nothing. By default none. */
+  /** The number of extra nodes that start empty and outside the cluster. Defaults to 0. */
   readonly spares?: number;
-  /** For how long clients and faults go on, simulated. */
+  /** The simulated time for which clients and faults run. */
   readonly durationNs: number;
   readonly profile: SimProfile;
   readonly load: ScenarioLoad;
-  /** In any order; they may overlap. */
+  /** The faults, in any order. They may overlap. */
   readonly faults: readonly ScheduledFault[];
 }
 
-/** The names of its nodes: those that it begins with, then spares. */
+/** Returns the node names: the initial members, then the spares. */
 export function nodesOf({
   nodes,
   spares = 0,

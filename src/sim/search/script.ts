@@ -6,18 +6,21 @@ import { defined } from '../../lib/assert.ts';
 import type { ScheduledOperation } from './scenario.ts';
 
 export interface ScriptOptions extends Omit<ClientPorts, 'connect'> {
-  /** @param atNs - when its operation is due: tells clients apart whichever others there are */
+  /**
+   * @param atNs - the operation's send time, which identifies the client independently of other
+   *   operations
+   */
   readonly connect: (node: NodeId, atNs: number) => Client;
   readonly nodes: readonly NodeId[];
   /** See `Workload.lookAt`. */
   readonly lookAt: (key: string) => readonly Invocation[];
-  /** Nothing begins after it; what is under way is waited for. */
+  /** No operation starts after this signal. Pending ones are awaited. */
   readonly ended: AbortSignal;
 }
 
 /**
- * Has a client of its own do each operation at its time, whatever becomes of the others: an operation
- * less moves none of the rest.
+ * Runs each operation on its own client at its scheduled time, so that removing one operation
+ * shifts none of the others.
  */
 export function performScript(
   operations: readonly ScheduledOperation[],
@@ -42,7 +45,7 @@ async function perform(
   if (ended.aborted) return;
   const node = defined(
     nodes.find((one) => one === name),
-    `there is a node ${name}`,
+    `node ${name} exists`,
   );
   await using client = new LogicalClient(
     { ...ports, connect: (to) => connect(to, atNs) },

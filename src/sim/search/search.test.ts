@@ -5,7 +5,7 @@ import { hunt, type HuntOptions, type HuntResult } from './index.ts';
 
 const seeds = (count: number): string[] => Array.from({ length: count }, (_, i) => String(i + 1));
 
-/** A hunt whose seeds say themselves what becomes of them. */
+/** Runs a search on fake workers, where each seed's name determines its outcome. */
 function pretend(words: Iterable<string>, options: Partial<HuntOptions> = {}): Promise<HuntResult> {
   const program = new URL('./testdata/fake-thread.ts', import.meta.url);
   return hunt({ seeds: words, program, ...options });
@@ -15,7 +15,7 @@ function* forEver(word: string): Generator<string> {
   for (let i = 0; ; i++) yield `${i}-${word}`;
 }
 
-test('the same seeds on one thread and on two do the same, event by event', async () => {
+test('a search produces the same digests on one thread and on two', async () => {
   const constraints = { simTimeNs: 5 * SECOND };
   const one = await hunt({ seeds: seeds(6), constraints, threads: 1 });
   const two = await hunt({ seeds: seeds(6), constraints, threads: 2 });
@@ -28,9 +28,9 @@ test('the same seeds on one thread and on two do the same, event by event', asyn
 });
 
 test.each([1, 2, 3])(
-  'of the seeds that fail the first in order is reported, on %i threads',
+  'a search on %i threads reports the first failing seed in seed order',
   async (threads) => {
-    // The later one is known first where there are two threads.
+    // With two threads, the later failure finishes first.
     const words = ['1-ok', '2-slow-fail', '3-fail', '4-ok', '5-fail'];
     const { ran, firstFailure, simulatedNs } = await pretend(words, { threads });
     expect({ ran, simulatedNs }).toEqual({ ran: 2, simulatedNs: 2_000 });
@@ -42,13 +42,13 @@ test.each([1, 2, 3])(
   },
 );
 
-test('what is under way behind the first failure is ended, though it would never end', async () => {
+test('a search terminates a hung seed that comes after the first failure', async () => {
   const { ran, firstFailure } = await pretend(['1-slow-fail', '2-hang', '3-ok'], { threads: 2 });
   expect(ran).toBe(1);
   expect(firstFailure?.seed).toBe('1-slow-fail');
 });
 
-test('a signal ends a hunt that would go on for ever', async () => {
+test('a signal stops an endless search', async () => {
   const interrupted = new AbortController();
   const { ran, isInterrupted, firstFailure } = await pretend(forEver('ok'), {
     threads: 2,
@@ -64,13 +64,13 @@ test('a signal ends a hunt that would go on for ever', async () => {
   expect(before).toMatchObject({ ran: 0, isInterrupted: true });
 });
 
-test('no seed begins after the budget', async () => {
+test('a search starts no seed after its time budget', async () => {
   const { ran, wallNs } = await pretend(forEver('ok'), { threads: 2, budgetNs: 2 * SECOND });
   expect(ran).toBeGreaterThan(0);
   expect(wallNs).toBeGreaterThanOrEqual(2 * SECOND);
 });
 
-test('a thread that dies or is stuck is reported with its seed', async () => {
+test('a thread that dies or is stuck fails the search with GONG-E158', async () => {
   const gone = { code: 'GONG-E158', kind: 'infrastructure' };
   await expect(pretend(['1-ok', '2-die', '3-ok'], { threads: 1 })).rejects.toMatchObject({
     ...gone,
@@ -81,7 +81,7 @@ test('a thread that dies or is stuck is reported with its seed', async () => {
   ).rejects.toMatchObject({ ...gone, why: expect.stringContaining('silent') as unknown });
 });
 
-test('what a run throws is a bug in Gong, unless a seed before it fails', async () => {
+test('an exception in a run is reported as a bug in Gong, unless an earlier seed fails', async () => {
   const words = ['1-ok', '2-throw', '3-fail'];
   await expect(pretend(words, { threads: 2 })).rejects.toThrow(InvariantError);
   const { firstFailure } = await pretend(['1-slow-fail', '2-throw'], { threads: 2 });

@@ -9,27 +9,27 @@ import type { Scenario } from './scenario.ts';
 import { type Constraints, drawScenario } from './swarm/swarm.ts';
 
 export interface HuntProgress {
-  /** Seeds that came to their end. */
+  /** The number of finished seeds. */
   readonly done: number;
-  /** Of those, and of what is under way. */
+  /** The simulated time of all finished and running seeds. */
   readonly simulatedNs: number;
   readonly wallNs: number;
 }
 
 export interface HuntOptions {
-  /** In the order in which they are to be tried; may go on for ever when there is a budget. */
+  /** The seeds in search order. The sequence may be infinite if there is a time budget. */
   readonly seeds: Iterable<string>;
   readonly constraints?: Constraints | undefined;
-  /** Name of a planted one: it is to be found. */
+  /** The name of the planted bug to search for, if any. */
   readonly defect?: string | undefined;
-  /** Default: one per core. */
+  /** Defaults to one thread per core. */
   readonly threads?: number | undefined;
-  /** Ends everything at once; what came to its end counts. */
+  /** Stops the search immediately. Finished seeds still count. */
   readonly signal?: AbortSignal | undefined;
   readonly onProgress?: ((progress: HuntProgress) => void) | undefined;
-  /** Wall time after which no other seed begins. */
+  /** The wall-clock time after which no further seed starts. */
   readonly budgetNs?: number | undefined;
-  /** The threads' program; a test's own. */
+  /** Replaces the worker program in tests. */
   readonly program?: URL | undefined;
   /** How long a thread may be silent before it counts as stuck. */
   readonly patienceNs?: number | undefined;
@@ -42,34 +42,34 @@ export interface HuntFailure {
 }
 
 export interface HuntResult {
-  /** Seeds that came to their end; up to the failing one, when one failed. */
+  /** The number of finished seeds, up to and including the failing one. */
   readonly ran: number;
-  /** The first in the order of the seeds. */
+  /** The first failure in seed order. */
   readonly firstFailure: HuntFailure | undefined;
   readonly simulatedNs: number;
   readonly cpuNs: number;
   readonly wallNs: number;
   readonly events: number;
   readonly operations: number;
-  /** How often each thing happened, by the names of `COVERAGE`. */
+  /** The `COVERAGE` counters, summed over all seeds. */
   readonly coverage: Counts;
-  /** Of all runs: sums, and the longest time without a leader. */
+  /** The sums over all seeds, and the longest leaderless time. */
   readonly liveness: LivenessFigures;
-  /** Keys that could not be decided. */
+  /** The number of keys whose history check gave up. */
   readonly undecided: number;
   readonly isInterrupted: boolean;
-  /** Of all runs, in order: the same on any number of threads, on every machine. */
+  /** A hash of all runs in order, identical for any thread count and on every machine. */
   readonly digest: string;
-  /** One per seed, in order. */
+  /** The outcome of each seed, in order. */
   readonly outcomes: readonly SeedOutcome[];
 }
 
 /**
- * Runs seeds on several threads until one fails, all are through, or the time is up. Which seed is
- * reported, and the sums up to it, do not depend on the number of threads: seeds begin in order, so those
- * before the failing one have begun, and are finished first.
+ * Runs seeds on several threads until one fails, all are done or the time is up. The result is
+ * independent of the thread count: seeds start in order, and all seeds before a failing one are
+ * finished before it is reported.
  *
- * @throws what `Lane.run` throws, of the first seed that fails so
+ * @throws the error of `SeedWorker.run` for the first seed that throws
  */
 export async function hunt(options: HuntOptions): Promise<HuntResult> {
   const began = performance.now();
@@ -97,19 +97,19 @@ interface Ended {
   readonly outcome: SeedOutcome;
 }
 
-/** What is known so far, and who does what. */
+/** The shared state of a search, which hands out seeds to the workers. */
 class Search {
   readonly #options: HuntOptions;
   readonly #wallNs: () => number;
   readonly #seeds: Iterator<string>;
   #taken = 0;
-  /** The least index of a seed that failed. */
+  /** The lowest index of a failed seed. */
   #failed = Infinity;
-  /** What a run threw, by that index. */
+  /** The error of the lowest-indexed seed that threw. */
   #error: { readonly index: number; readonly error: unknown } | undefined;
   readonly #ended: Ended[] = [];
-  /** By lane: which seed, and how far it has come. */
-  readonly #underWay = new Map<number, { readonly index: number; simulatedNs: number }>();
+  /** The running seed of each worker and its progress. */
+  readonly #running = new Map<number, { readonly index: number; simulatedNs: number }>();
   readonly #over = Promise.withResolvers<void>();
 
   constructor(options: HuntOptions, wallNs: () => number) {
@@ -121,7 +121,7 @@ class Search {
     signal?.addEventListener('abort', () => this.#over.resolve(), { once: true });
   }
 
-  /** Resolves when what is under way cannot matter any more, or nobody wants it. */
+  /** Resolves when the running seeds can no longer affect the result, or the search is aborted. */
   get ended(): Promise<void> {
     return this.#over.promise;
   }
@@ -131,28 +131,28 @@ class Search {
       const seed = this.#next();
       if (seed === undefined) return;
       const index = this.#taken++;
-      this.#underWay.set(number, { index, simulatedNs: 0 });
+      this.#running.set(number, { index, simulatedNs: 0 });
       try {
         const outcome = await lane.run(seed);
         this.#ended.push({ index, outcome });
         if (outcome.violation !== undefined) this.#failed = Math.min(this.#failed, index);
       } catch (error) {
-        // The search is over, and its threads were ended.
+        // The error comes from terminating the threads after the search ended.
         if (this.#options.signal?.aborted === true || this.#isSettled()) return;
         if (index < this.#failed) this.#error = { index, error };
         this.#failed = Math.min(this.#failed, index);
       }
-      this.#underWay.delete(number);
-      this.#tell();
+      this.#running.delete(number);
+      this.#reportProgress();
       if (this.#isSettled()) this.#over.resolve();
     }
   }
 
   progressed(number: number, simulatedNs: number): void {
-    const underWay = this.#underWay.get(number);
+    const underWay = this.#running.get(number);
     if (underWay === undefined) return;
     underWay.simulatedNs = simulatedNs;
-    this.#tell();
+    this.#reportProgress();
   }
 
   result(): HuntResult {
@@ -208,18 +208,18 @@ class Search {
     return next.done === true ? undefined : next.value;
   }
 
-  /** A seed failed, and all before it have ended. */
+  /** Returns whether a seed has failed and all earlier seeds have finished. */
   #isSettled(): boolean {
     if (this.#failed === Infinity) return false;
-    return this.#underWay.values().every(({ index }) => index > this.#failed);
+    return this.#running.values().every(({ index }) => index > this.#failed);
   }
 
-  #tell(): void {
+  #reportProgress(): void {
     const { onProgress } = this.#options;
     if (onProgress === undefined) return;
     let simulatedNs = 0;
     for (const { outcome } of this.#ended) simulatedNs += outcome.simulatedNs;
-    for (const underWay of this.#underWay.values()) simulatedNs += underWay.simulatedNs;
+    for (const underWay of this.#running.values()) simulatedNs += underWay.simulatedNs;
     onProgress({ done: this.#ended.length, simulatedNs, wallNs: this.#wallNs() });
   }
 }

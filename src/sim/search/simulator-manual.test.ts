@@ -6,7 +6,7 @@ import { replaceBlock, table } from '../../dev/testing/markdown.ts';
 
 const PAGE = join(import.meta.dirname, '../../../docs/simulator.md');
 
-test('the invariants in docs/simulator.md are those of the code (vitest -u writes them)', async () => {
+test('the invariant table in docs/simulator.md matches the code (vitest -u updates it)', async () => {
   const invariants = table([
     ['invariant', 'what must hold', 'source'],
     ...Object.entries(INVARIANTS).map(([name, { says, section }]) => [

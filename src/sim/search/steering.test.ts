@@ -5,7 +5,7 @@ import { runScenario } from './run-scenario.ts';
 import type { Scenario } from './scenario.ts';
 import { readScenario, scenarioJson } from './scenario-file.ts';
 
-/** Each three seconds after the one before. */
+/** Creates a scenario with the named faults, three seconds apart. */
 function scenario(...names: readonly string[]): Scenario {
   return {
     seed: '1',
@@ -30,11 +30,11 @@ function scenario(...names: readonly string[]): Scenario {
   };
 }
 
-test('other faults find their victims among whoever votes then, and nothing breaks', async () => {
+test('faults after a membership change choose their victims among the new voters', async () => {
   const growing = { changes: [['n1', 'n2', 'n3', 'n4', 'n5', 'n6', 'n7']] };
   const plan = scenario('membership:several', 'partition:majority', 'transfer:round');
   const [first, ...others] = plan.faults;
-  if (first?.what.type !== 'nemesis') throw new Error('it is a nemesis');
+  if (first?.what.type !== 'nemesis') throw new Error('expected a nemesis fault');
   const pinned = { victims: ['n6', 'n7'], value: growing };
   const faults = [{ ...first, what: { ...first.what, pinned } }, ...others];
   const result = await runScenario({ ...plan, faults });
@@ -43,14 +43,14 @@ test('other faults find their victims among whoever votes then, and nothing brea
   expect(result.history.filter(({ type }) => type === 'ok').length).toBeGreaterThan(100);
 });
 
-test('what changes the cluster itself stands in a schedule as any other fault', () => {
+test('membership and transfer faults survive a schedule round trip, and require enough spare nodes', () => {
   const some = scenario('membership:add', 'transfer:to-follower');
   expect(readScenario(JSON.parse(JSON.stringify(scenarioJson(some))), 'it')).toEqual(some);
   const none = { ...scenarioJson(some), spares: 0 };
   expect(() => readScenario(none, 'it')).toThrow('membership:add needs 1 spare node');
 });
 
-test('a schedule that asks for members that are not there is refused', () => {
+test('a schedule whose membership change is malformed or names unknown nodes is rejected', () => {
   const [fault] = scenario('membership:several').faults;
   const pinned = (value: unknown): unknown => ({
     ...scenarioJson(scenario()),
@@ -62,9 +62,9 @@ test('a schedule that asks for members that are not there is refused', () => {
   }
 });
 
-test('where its nodes were left out, a pinned change does not happen', async () => {
+test('a pinned membership change is skipped if its nodes were removed from the scenario', async () => {
   const [fault] = scenario('membership:several').faults;
-  if (fault?.what.type !== 'nemesis') throw new Error('it is a nemesis');
+  if (fault?.what.type !== 'nemesis') throw new Error('expected a nemesis fault');
   const pinned = { victims: ['n7'], value: { changes: [['n1', 'n7']] } };
   const faults = [{ ...fault, what: { ...fault.what, pinned } }];
   const result = await runScenario({ ...scenario('x:y'), spares: 0, faults });

@@ -12,10 +12,10 @@ import type { Defect } from '../../raft/defects/index.ts';
 import type { LivenessFigures } from '../liveness/liveness.ts';
 import type { Violation } from '../violation.ts';
 
-/** Where everything about a failed run is; null where nothing could be written. */
+/** A failure and the paths of its files. A path is null if the file could not be written. */
 export interface ToldFailure {
   readonly violation: Violation;
-  /** The command that shows it again. */
+  /** The command that reproduces the failure. */
   readonly again: string;
   readonly directory: string | null;
   readonly schedule: string | null;
@@ -36,7 +36,7 @@ type Name = { readonly seed: string } | { readonly schedule: string };
 
 const nameOf = (name: Name): string => ('seed' in name ? `seed ${name.seed}` : name.schedule);
 
-/** One run that was asked for by itself. */
+/** Formats the summary of a single run. */
 export function describeOne(
   name: Name,
   scenario: Scenario,
@@ -53,26 +53,26 @@ export function describeOne(
     const undecided = verdict?.undecided.length ?? 0;
     lines.push(
       undecided > 0
-        ? `UNKNOWN  no invariant broke; the history of ${undecided} keys was given up`
+        ? `UNKNOWN  no invariant was violated, but the history check gave up on ${plural(undecided, 'key')}`
         : 'NOTHING BROKEN  every invariant held, and the history is linearizable',
     );
   }
   return `${lines.join('\n')}\n`;
 }
 
-/** One run that a signal ended. */
+/** Formats the summary of a single run that a signal interrupted. */
 export function describeInterrupted(name: Name): string {
-  return `${nameOf(name)}  NOTHING PROVED  it did not come to its end\n`;
+  return `${nameOf(name)}  NOTHING PROVED  the run was interrupted\n`;
 }
 
-/** What broke, and how to see it again. */
+/** Formats a violation and the commands that reproduce it. */
 export function describeFailure(told: ToldFailure): string {
   const { violation, again, shrunk, trace, history, schedule } = told;
   const lines = [
     `BROKEN  ${violation.invariant} (${violation.section})`,
     `  ${violation.sentence}`,
     `  at ${formatInstant(violation.atNs)} of simulated time`,
-    `again     ${again}`,
+    `  reproduce ${again}`,
   ];
   if (shrunk !== undefined) {
     lines.push(
@@ -101,22 +101,22 @@ function counted(count: number, what: string): string {
   return `${count} ${what}${count === 1 ? '' : 's'}`;
 }
 
-/** Names that are told; the others are in the JSON. */
+/** The most counter names to print. The JSON output lists all of them. */
 const NAMES_MAX = 8;
 
 function describeCoverage({ coverage }: HuntResult, zero: readonly string[]): string {
   const counters = Object.keys(coverage).length;
-  if (zero.length === 0) return `coverage  all of ${counters} counters were met`;
+  if (zero.length === 0) return `coverage  all ${counters} counters were reached`;
   const more = zero.length - NAMES_MAX;
   const names = zero.slice(0, NAMES_MAX).join(', ') + (more > 0 ? ` and ${more} more` : '');
-  return `coverage  ${counters - zero.length} of ${counters} counters were met; never ${names}`;
+  return `coverage  ${counters - zero.length} of ${counters} counters were reached; missing: ${names}`;
 }
 
 /**
- * What a hunt did.
+ * Formats the summary of a seed search.
  *
- * @param parts - `zero`: counters that no seed moved; `isLarge`: so many seeds that this is a failure;
- *   `corpus`: how many runs that once failed came first
+ * @param options - `zero`: the counters that no seed reached; `isLarge`: whether the search was
+ *   large enough for that to be a failure; `corpus`: the number of corpus scenarios that ran first
  */
 export function describeHunt(
   result: HuntResult,
@@ -134,43 +134,41 @@ export function describeHunt(
       `${Math.round(simulatedNs / Math.max(1, cpuNs))} per CPU second; ` +
       `${operations} operations, ${events} events`,
   ];
-  if (corpus > 0) lines.push(`corpus  ${corpus} runs that once failed, first`);
+  if (corpus > 0) lines.push(`corpus  ${corpus} regression scenarios passed first`);
   if (isClean) {
-    const failed = (100 * liveness.failedRequests) / Math.max(1, liveness.requests);
+    const failed = liveness.failedRequests / Math.max(1, liveness.requests);
     lines.push(
-      `liveness  ${liveness.elections} elections, ${liveness.needlessElections} of them needless; ` +
-        `${failed.toFixed(1)} % of requests failed; with a quorum connected at most ` +
-        `${formatDuration(liveness.leaderlessNsMax)} without a leader`,
+      `liveness  ${liveness.elections} elections, ${liveness.needlessElections} of them ` + `needless; ${formatPercent(failed, 1)} of requests failed; at most ` + `${formatDuration(liveness.leaderlessNsMax)} without a leader while a quorum was ` + 'connected',
       describeCoverage(result, zero),
     );
   }
-  if (undecided > 0) lines.push(`UNKNOWN  the histories of ${undecided} keys were given up`);
+  if (undecided > 0) lines.push(`UNKNOWN  the history check gave up on ${plural(undecided, 'key')}`);
   if (result.isInterrupted) {
-    lines.push('interrupted: seeds that had not come to their end do not count');
+    lines.push('interrupted: unfinished seeds are not counted');
   }
-  if (ran === 0) lines.push('NOTHING PROVED  no seed came to its end');
+  if (ran === 0) lines.push('NOTHING PROVED  no seed finished');
   else if (isClean && isLarge && zero.length > 0) {
-    lines.push(`NOTHING PROVED  of what was never met: ${zero.join(', ')}`);
+    lines.push(`NOTHING PROVED  about these situations, which no seed reached: ${zero.join(', ')}`);
   } else if (isClean) {
     lines.push('NOTHING BROKEN  every invariant held, and every decided history is linearizable');
   }
   return `${lines.join('\n')}\n`;
 }
 
-/** What became of hunting one planted bug. */
+/** The result of searching for one planted bug. */
 export interface FoundDefect {
   readonly defect: string;
   readonly source: string;
   readonly clientSees: string;
-  /** Null when it was not found. */
+  /** The violated invariant, or null if the bug was not found. */
   readonly invariant: string | null;
   readonly seed: string | null;
-  /** For `--sim-time`, beside the seed. */
+  /** The `--sim-time` that reproduces the failure with `seed`. */
   readonly simTimeNs: number | null;
   readonly seeds: number;
   readonly simulatedNs: number;
   readonly wallNs: number;
-  /** What failed, and what is left of it; null when it was not shrunk. */
+  /** The size of the failing run before and after shrinking. Null if it was not shrunk. */
   readonly before: ScheduleSize | null;
   readonly after: ScheduleSize | null;
 }
@@ -196,7 +194,7 @@ export function defectRow(
   };
 }
 
-/** `2 faults, 5 operations, 318 events` */
+/** Formats a size as `2 faults, 5 operations, 318 events`. */
 function sizeText({ faults, operations, events }: ScheduleSize): string {
   return [
     counted(faults, 'fault'),
@@ -205,7 +203,7 @@ function sizeText({ faults, operations, events }: ScheduleSize): string {
   ].join(', ');
 }
 
-/** A row for each: what found it, and what that cost. */
+/** Formats a table of the planted bugs, with the invariant that found each and the search cost. */
 export function defectsTable(found: readonly FoundDefect[]): string {
   const rows = [
     ['DEFECT', 'FOUND BY', 'SEED', 'SEEDS', 'SIMULATED', 'WALL', 'SHRUNK TO', 'SOURCE'],
@@ -234,7 +232,7 @@ export function defectsTable(found: readonly FoundDefect[]): string {
     .join('');
 }
 
-/** What `gong sim --seeds … --json` prints; durations in nanoseconds. */
+/** The output of `gong sim --seeds … --json`. Durations are in nanoseconds. */
 export interface HuntJson {
   readonly schema: 1;
   readonly seeds: number;
@@ -247,9 +245,9 @@ export interface HuntJson {
   readonly interrupted: boolean;
   readonly liveness: LivenessFigures;
   readonly coverage: Readonly<Record<string, number>>;
-  /** Counters of coverage that could have moved and did not. */
+  /** The reachable coverage counters that stayed at zero. */
   readonly neverMet: readonly string[];
-  /** Of all histories: the same on any number of threads. */
+  /** A hash of all histories, identical for any thread count. */
   readonly digest: string;
   readonly failure: FailureJson | null;
 }
@@ -283,7 +281,7 @@ export function huntJson(
   };
 }
 
-/** What is printed when a run of the corpus fails again: no seed has run. */
+/** Returns the JSON output for a failed corpus scenario, in which case no seed has run. */
 export function corpusJson(told: ToldFailure): Pick<HuntJson, 'schema' | 'seeds' | 'failure'> {
   return { schema: 1, seeds: 0, failure: failureJson(told, null) };
 }
@@ -293,7 +291,7 @@ function failureJson(told: ToldFailure | undefined, seed: string | null): Failur
   return { ...told, seed, shrunk: told.shrunk ?? null };
 }
 
-/** What `gong sim --seed … --json` prints. */
+/** The output of `gong sim --seed … --json`. */
 export interface OneJson {
   readonly schema: 1;
   readonly seed: string | null;
@@ -307,7 +305,7 @@ export interface OneJson {
   readonly failure: FailureJson | null;
 }
 
-/** The same when a signal ended it: nothing of it counts. */
+/** Returns the JSON output for an interrupted single run. */
 export function interruptedJson(
   name: Name,
 ): Pick<OneJson, 'schema' | 'seed' | 'schedule' | 'valid' | 'interrupted' | 'failure'> {

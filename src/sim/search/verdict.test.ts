@@ -3,7 +3,7 @@ import type { HistoryEvent, Json } from '../../../checker/index.ts';
 import { InvariantError } from '../../lib/assert.ts';
 import { decideHistory } from './verdict.ts';
 
-/** Operations of one process each, one after the other: `[f, key, value]`. */
+/** Creates a sequential history from `[f, key, value]` triples, with one process per operation. */
 function sequential(operations: readonly (readonly [string, string, Json])[]): HistoryEvent[] {
   return operations.flatMap(([f, key, value], process) => {
     const common = { process, f, key, time: process };
@@ -15,7 +15,7 @@ function sequential(operations: readonly (readonly [string, string, Json])[]): H
   });
 }
 
-test('a history is decided key by key, and the first illegal key is told with a sentence', () => {
+test('a simulated history is checked per key, and the first non-linearizable key is reported', () => {
   const legal = sequential([
     ['write', 'a', 1],
     ['write', 'b', 1],
@@ -37,8 +37,8 @@ test('a history is decided key by key, and the first illegal key is told with a 
   expect(illegal).toMatchObject({ key: 'b', sentence: expect.stringContaining('read') as unknown });
 });
 
-test('a key that needs more work than its bound is neither right nor wrong, and is named', () => {
-  // Values that come again and again: no special case decides it at a glance.
+test('a key that exceeds the work budget is reported as undecided', () => {
+  // Repeated values rule out the fast paths of the checker.
   const long = sequential(
     Array.from({ length: 9000 }, (_, i): [string, string, Json] => [
       i % 2 === 0 ? 'write' : 'read',
@@ -50,7 +50,7 @@ test('a key that needs more work than its bound is neither right nor wrong, and 
   expect(decideHistory('register', long)).toMatchObject({ valid: true, undecided: [] });
 });
 
-test('a malformed history is a bug of the simulation', () => {
+test('a malformed simulated history throws an invariant error', () => {
   const [first, second] = sequential([['write', 'a', 1]]);
   if (first === undefined || second === undefined) throw new Error('one operation has two events');
   expect(() => decideHistory('register', [second, first])).toThrow(InvariantError);

@@ -10,27 +10,30 @@ import {
 import { workloads } from '../../../workloads/index.ts';
 import { defined, InvariantError } from '../../lib/assert.ts';
 
-/** What the checker made of a simulated history. */
+/** The result of checking a simulated history. */
 export interface HistoryVerdict {
   readonly valid: boolean | 'unknown';
-  /** The first key in time that is not linearizable. */
+  /** The first key that is not linearizable. */
   readonly illegal: Extract<KeyVerdict, { readonly valid: false }> | undefined;
   readonly keys: number;
-  /** Keys that were given up: neither right nor wrong. */
+  /** The keys whose check gave up. */
   readonly undecided: readonly string[];
   readonly operations: number;
 }
 
-/** Looks at the budget per key before it is given up: there are a few thousand steps of a search to each. */
+/**
+ * The work budget per key, in deadline checks. The search takes a few thousand steps between two
+ * checks.
+ */
 const LOOKS_MAX = 400;
 const MEMORY_BYTES_MAX = 256 * 1024 * 1024;
 
 /**
- * Decides a history key by key. Without a clock: what is decided must not depend on how fast this
- * machine is, so each key has a bound of work instead. Stops at the first key that is illegal.
+ * Checks a history key by key and stops at the first non-linearizable key. Each key has a work
+ * budget instead of a time limit, so that the verdict does not depend on the machine's speed.
  *
- * @param looksMax - that bound; a test's own
- * @throws InvariantError when the history is malformed
+ * @param deadlineChecksMax - overrides the budget in tests
+ * @throws InvariantError if the history is malformed
  */
 export function decideHistory(
   workload: string,
@@ -40,7 +43,7 @@ export function decideHistory(
   const paired = pair(events);
   if (!paired.ok) throw new InvariantError(`the history is malformed: ${paired.error.message}`);
   const { operations } = paired.history;
-  const { model } = defined(workloads.get(workload), `there is a workload ${workload}`);
+  const { model } = defined(workloads.get(workload), `workload ${workload} exists`);
   const parts = [...partition(operations).values()];
   const undecided: string[] = [];
   let illegal: HistoryVerdict['illegal'];
@@ -61,11 +64,11 @@ export function decideHistory(
 }
 
 function decide(history: readonly Operation[], name: string, looksMax: number): KeyVerdict {
-  const model = defined(MODELS.get(name), `there is a model ${name}`);
+  const model = defined(MODELS.get(name), `model ${name} exists`);
   let looks = 0;
   let isRefuted = false;
   const decision = decideKey(history, model, {
-    // A clock that only looking at it moves.
+    // This fake clock advances by one on each reading.
     now: () => (isRefuted ? 0 : looks++),
     deadlineNs: looksMax,
     memoryBytesMax: MEMORY_BYTES_MAX,
@@ -73,7 +76,7 @@ function decide(history: readonly Operation[], name: string, looksMax: number): 
   for (;;) {
     const step = decision.next();
     if (step.done === true) return step.value;
-    // The verdict is known: the evidence has a bound of its own.
+    // Once the verdict is known, stop the clock: finding the counterexample has its own bound.
     isRefuted ||= step.value === 'refuted';
   }
 }

@@ -3,8 +3,8 @@ import { FUNCTIONS_KNOWN } from '../../raft/client/calls.ts';
 import { workloads } from '../../../workloads/index.ts';
 
 /**
- * The workloads that run in simulated time: the reference store can do their operations, and
- * linearizability judges them.
+ * The workloads that the simulator supports: the reference store implements their operations, and
+ * they are checked for linearizability.
  */
 export const simulated: ReadonlyMap<string, Workload> = new Map(
   [...workloads].filter(

@@ -8,12 +8,12 @@ const PROFILE: DiskProfile = {
   write: { minNs: 0, maxNs: 50 },
 };
 
-/** A disk in a simulation of its own, and all that happens on it. */
+/** A test fixture with one simulated disk that records its events. */
 export class LoneDisk {
   readonly sim: Simulation;
   readonly disk: SimDisk;
   readonly events: DiskEvent[] = [];
-  /** Sees each event as it happens. */
+  /** Called for each disk event. */
   tap: (event: DiskEvent) => void = () => {};
 
   constructor(seed: string | number) {
@@ -33,7 +33,7 @@ export class LoneDisk {
     );
   }
 
-  /** Lets time pass until the work is done. */
+  /** Runs the simulation until `work` is done. */
   drive<T>(work: () => Promise<T>): Promise<T> {
     return this.sim.drive(work());
   }

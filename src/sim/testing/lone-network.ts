@@ -11,12 +11,14 @@ export const LATENCY: RangeNs = { minNs: MILLISECOND, maxNs: 5 * MILLISECOND };
 export interface Received {
   readonly from: NodeId;
   readonly to: NodeId;
-  /** The number that was sent. */
+  /** The payload of the message. */
   readonly number: number;
   readonly atNs: number;
 }
 
-/** Nodes that do nothing but write down what they hear. */
+/**
+ * A test fixture with a simulated network whose nodes only record the messages that they receive.
+ */
 export class LoneNetwork {
   readonly sim: Simulation;
   readonly network: SimNetwork;
@@ -50,7 +52,7 @@ export class LoneNetwork {
     this.network.left(nodeId(name));
   }
 
-  /** @param type - the first byte of a frame: 0 for a message of Raft, 1 for a forwarded request */
+  /** @param type - the frame type: 0 for a Raft message, 1 for a forwarded request */
   send(from: string, to: string, number: number, type: 0 | 1 = 0): boolean {
     const bytes = new Uint8Array([type, number >> 8, number & 0xff]);
     return this.network.send(nodeId(from), nodeId(to), bytes);
@@ -60,7 +62,7 @@ export class LoneNetwork {
     return this.sim.drive(this.sim.sleep(ns));
   }
 
-  /** What was received on one link, in order. */
+  /** Returns the payloads received on one link, in order. */
   numbers(from: string, to: string): number[] {
     return this.received
       .filter((one) => one.from === nodeId(from) && one.to === nodeId(to))

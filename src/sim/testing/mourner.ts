@@ -2,11 +2,14 @@ import type { Life, SimObserver, Stop } from '../observer.ts';
 
 export interface Mourner extends SimObserver {
   readonly stops: readonly { readonly life: Life; readonly stop: Stop }[];
-  /** What lives did before they had begun, or after they were over. */
+  /** The events of incarnations that had not started or had already stopped. */
   readonly ghosts: readonly string[];
 }
 
-/** Remembers every death, and whatever a life does that is over. */
+/**
+ * Creates an observer that records every stop, and every event of an incarnation that is not
+ * running.
+ */
 export function mourner(): Mourner {
   const stops: { life: Life; stop: Stop }[] = [];
   const ghosts: string[] = [];

@@ -5,7 +5,7 @@ function ms(min: number, max: number): RangeNs {
   return { minNs: min * MILLISECOND, maxNs: max * MILLISECOND };
 }
 
-/** Good machines in one room, with short timeouts: what tests run on that are about something else. */
+/** Healthy machines on a LAN with short timeouts, for tests that do not depend on the profile. */
 export const PLAIN_PROFILE: SimProfile = {
   disk: { read: ms(0, 1), sync: ms(1, 5) },
   latency: ms(1, 5),
@@ -23,5 +23,5 @@ export const PLAIN_PROFILE: SimProfile = {
   },
 };
 
-/** The same, where what went down is soon up again. */
+/** The default test profile with faster restarts. */
 export const QUICK_RESTARTS: SimProfile = { ...PLAIN_PROFILE, restartNs: ms(100, 300) };

@@ -6,7 +6,7 @@ import type { SimProfile } from '../profile.ts';
 import { Simulation } from '../simulation.ts';
 import { PLAIN_PROFILE } from './plain-profile.ts';
 
-/** Small segments: the log goes on in another file again and again. */
+/** A test profile with small segments, so that the WAL rotates often. */
 export const PROFILE: SimProfile = {
   ...PLAIN_PROFILE,
   node: { ...PLAIN_PROFILE.node, segmentBytesMax: 4096 },
@@ -15,17 +15,17 @@ export const PROFILE: SimProfile = {
 export interface SmallCluster {
   readonly sim: Simulation;
   readonly cluster: SimCluster;
-  /** Every happening so far, in order. */
+  /** All environment events so far, in order. */
   readonly happened: readonly Happening[];
-  /** How many of this kind. */
+  /** Returns the number of environment events of one kind. */
   readonly count: (kind: string) => number;
-  /** Lets simulated time pass. */
+  /** Advances simulated time. */
   readonly pass: (ns: number) => Promise<void>;
-  /** Drives the simulation until the work is done. */
+  /** Runs the simulation until `work` is done. */
   readonly play: <T>(work: () => Promise<T>) => Promise<T>;
 }
 
-/** A cluster of which every node has been started. */
+/** Creates a simulated cluster and starts all its nodes. */
 export function smallCluster(
   options: {
     readonly seed?: string;

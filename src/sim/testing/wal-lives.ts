@@ -17,22 +17,22 @@ const EMPTY: Restored = {
   entries: [],
 };
 
-/** When a life ends by itself. */
+/** The point at which an incarnation crashes. */
 type Crash =
   | { readonly at: 'call'; count: number }
   | { readonly at: 'synced'; count: number }
   | { readonly at: 'time'; readonly ns: number }
   | { readonly at: 'end' };
 
-/** The log does not hold what it must, or holds what it must not. */
+/** Thrown if the WAL lost durable data or recovered data that was never written. */
 export class WalBroken extends Error {
   override readonly name = 'WalBroken';
 }
 
 /**
- * Many lives of one write-ahead log on one disk that fails in every way it can. `states[k]` is what
- * the log holds after the first k calls of `persist`; recovery must find one of them, and none
- * earlier than the last that was called durable, or that an earlier recovery relied on.
+ * Runs many incarnations of one WAL on a disk with every kind of fault. `states[k]` is the log
+ * content after the first k calls of `persist`. Recovery must find one of these states, and none
+ * older than the last that was reported durable or recovered.
  */
 export class WalLives {
   readonly lone: LoneDisk;
@@ -41,14 +41,14 @@ export class WalLives {
   readonly #segmentBytesMax: number;
   #states: Restored[] = [EMPTY];
   #durable = 0;
-  #life = 0;
+  #incarnation = 0;
   #isDown = true;
   #crashed = Promise.withResolvers<void>();
   #crash: Crash = { at: 'end' };
-  /** What the process was at when it ended. */
+  /** The current stage of the process, for counting where it crashes. */
   #stage: 'recovery' | 'work' = 'recovery';
   #lastCall = '';
-  /** Appended to so far. */
+  /** The files that have been appended to. */
   readonly #names = new Set<string>();
 
   constructor(seed: number) {
@@ -62,9 +62,9 @@ export class WalLives {
     for (let i = 0; i < lives; i++) await this.#live();
   }
 
-  /** A life without faults; what it finds must be what is durable, or come later. */
+  /** Recovers without faults and checks that the result includes everything durable. */
   async reopen(): Promise<Restored> {
-    this.#life += 1;
+    this.#incarnation += 1;
     this.#crash = { at: 'end' };
     const { restored } = await this.lone.drive(() => this.#open());
     this.#check(restored);
@@ -73,12 +73,12 @@ export class WalLives {
   }
 
   /**
-   * A life without faults in which one bit flips while the node runs.
+   * Runs a fault-free incarnation during which one bit flips.
    *
-   * @returns false when there is no bit that may flip
+   * @returns false if no batch qualifies for a flip
    */
   async flip(): Promise<boolean> {
-    this.#life += 1;
+    this.#incarnation += 1;
     this.#crash = { at: 'end' };
     const isFlipped = await this.lone.drive(async () => {
       const { wal, restored } = await this.#open();
@@ -99,7 +99,7 @@ export class WalLives {
     return isFlipped;
   }
 
-  /** Takes a segment away, any but the last. @returns false when there is only one */
+  /** Removes a random segment other than the last. Returns false if there is only one. */
   async loseSegment(): Promise<boolean> {
     this.#crash = { at: 'end' };
     const handle = this.lone.disk.attach();
@@ -126,7 +126,7 @@ export class WalLives {
 
   async #live(): Promise<void> {
     const random = this.#random;
-    this.#life += 1;
+    this.#incarnation += 1;
     this.#stage = 'recovery';
     this.#crash = this.#drawCrash();
     this.#crashed = Promise.withResolvers();
@@ -138,9 +138,9 @@ export class WalLives {
     const ended = Promise.withResolvers<void>();
     const crashed = this.#crashed.promise;
     if (this.#crash.at === 'time') {
-      const life = this.#life;
+      const life = this.#incarnation;
       this.lone.sim.after(this.#crash.ns, () => {
-        if (life === this.#life && !this.#isDown) this.#end();
+        if (life === this.#incarnation && !this.#isDown) this.#end();
       });
     }
     const fail = (error: unknown): void => {
@@ -156,8 +156,8 @@ export class WalLives {
       if (tornBytes > 0) this.#count('torn bytes found');
       this.#check(restored);
       this.#stage = 'work';
-      const life = this.#life;
-      const isAlive = (): boolean => this.#life === life && !this.#isDown;
+      const life = this.#incarnation;
+      const isAlive = (): boolean => this.#incarnation === life && !this.#isDown;
       for (let i = random.integer(0, 12); i > 0 && isAlive(); i--) {
         this.#persist(wal);
         if (random.integer(0, 2) === 0) await this.lone.sim.sleep(random.integer(0, 8000));
@@ -210,14 +210,14 @@ export class WalLives {
   }
 
   #persist(wal: Wal): void {
-    const records = this.#drawRecords(defined(this.#states.at(-1), 'never empty'));
-    this.#states.push(after(defined(this.#states.at(-1), 'never empty'), records));
+    const records = this.#drawRecords(defined(this.#states.at(-1), 'there is always a state'));
+    this.#states.push(after(defined(this.#states.at(-1), 'there is always a state'), records));
     const number = this.#states.length - 1;
     const { base } = records;
     const isRemoved = base !== undefined && this.#random.integer(0, 3) > 0;
     wal.persist(records, () => {
-      if (this.#isDown) throw new WalBroken('a dead process was told that something is durable');
-      if (number !== this.#durable + 1) throw new WalBroken('called durable out of order');
+      if (this.#isDown) throw new WalBroken('the WAL reported durability to a dead process');
+      if (number !== this.#durable + 1) throw new WalBroken('the WAL reported durability out of order');
       this.#durable = number;
       if (isRemoved) wal.removeBehind(base.index);
     });
@@ -230,7 +230,7 @@ export class WalLives {
     if (at <= last) this.#count('conflict');
     const added: Entry[] = Array.from({ length: random.integer(0, 3) }, (_, i) => ({
       index: logIndex(at + i),
-      term: term(this.#life),
+      term: term(this.#incarnation),
       kind: 'command',
       data: this.#drawData(),
     }));
@@ -240,8 +240,8 @@ export class WalLives {
     const isReplaced = isBase && at > 1 && random.integer(0, 2) === 0;
     const moved = logIndex(random.integer(base.index, last));
     const held = moved === base.index ? base.term : entries[moved - base.index - 1]?.term;
-    // A snapshot may end anywhere; entries go on behind it.
-    const behind = { index: logIndex(at - 1), term: term(this.#life) };
+    // A snapshot may end at any index, and the entries continue after it.
+    const behind = { index: logIndex(at - 1), term: term(this.#incarnation) };
     const compacted = { index: moved, term: held ?? term(0) };
     return {
       ...(isVote ? { hardState: { term: term(hardState.term + 1), votedFor } } : {}),
@@ -251,7 +251,7 @@ export class WalLives {
     };
   }
 
-  /** Unique, so that no two states are equal. */
+  /** Draws random bytes, so that no two states are equal. */
   #drawData(): Uint8Array {
     const size = this.#random.pick([8, 20, 60, 60, 700, 1500]);
     return Uint8Array.from({ length: size }, () => this.#random.integer(0, 255));
@@ -268,8 +268,8 @@ export class WalLives {
     const k = this.#states.findIndex((state) => isDeepStrictEqual(state, restored));
     throw new WalBroken(
       k >= 0
-        ? `life ${this.#life} found ${k} of ${this.#durable} durable calls`
-        : `life ${this.#life} found a log that never was`,
+        ? `incarnation ${this.#incarnation} recovered ${k} of ${this.#durable} durable writes`
+        : `incarnation ${this.#incarnation} recovered a log that was never written`,
     );
   }
 
@@ -311,7 +311,7 @@ export class WalLives {
   }
 }
 
-/** What the log holds after one more call. */
+/** Returns the log content after persisting `records`. */
 function after({ hardState, base, entries }: Restored, records: WalRecords): Restored {
   const start = records.base ?? base;
   let kept = records.isReplaced ? [] : entries.filter((entry) => entry.index > start.index);
@@ -324,7 +324,7 @@ function after({ hardState, base, entries }: Restored, records: WalRecords): Res
   };
 }
 
-/** Whether a fresh start refuses what is on this disk. */
+/** Returns whether recovery rejects the disk as damaged. */
 export async function isRefused(lives: WalLives): Promise<boolean> {
   try {
     await lives.reopen();

@@ -1,22 +1,22 @@
 import { onOneLine } from '../../lib/one-line.ts';
 import type { NodeId } from '../../raft/core/types.ts';
 
-/** What a lane shows of a node that does nothing on this line. */
+/** The state that a node's lane shows on lines about other nodes. */
 export type LifeLine = 'down' | 'up';
 
 const TIME_WIDTH = 10;
-/** `L12 1234/1250` just fits. */
+/** Just wide enough for `L12 1234/1250`. */
 const LANE_WIDTH = 13;
 const LINE_WIDTH = 160;
 const TEXT_WIDTH_MIN = 60;
-/** Begins the text of a line that goes on with the one above. */
+/** The indentation of a continuation line. */
 const CONTINUED = '  ';
 
 const LIFE_LINES: Readonly<Record<LifeLine, string>> = { down: 'x', up: '|' };
 
 /**
- * Lays lines of a trace out: the time, a lane per node, and the text. ASCII, at most 160 columns with up to
- * five nodes.
+ * Lays out trace lines as the time, one lane per node, and the text. Lines are ASCII and at most
+ * 160 columns wide for up to five nodes.
  */
 export class Lanes {
   readonly #nodes: readonly NodeId[];
@@ -30,7 +30,7 @@ export class Lanes {
     this.#textWidth = Math.max(TEXT_WIDTH_MIN, LINE_WIDTH - used);
   }
 
-  /** Names the columns. */
+  /** Returns the line with the column names. */
   header(): string {
     return this.#line('# seconds', [...this.#nodes], 'what happens');
   }
@@ -40,9 +40,8 @@ export class Lanes {
   }
 
   /**
-   * @param node - whose line it is; undefined for what is nobody's
-   * @param cell - what stands in its lane
-   * @param parts - the text; broken between parts only, where it does not fit, and inside one that is too long by itself
+   * @param at - the node that the line is about, if any, and the content of its lane
+   * @param parts - the text, wrapped between parts unless a single part is too long
    */
   lines(atNs: number, at: { node?: NodeId; cell?: string }, parts: readonly string[]): string[] {
     const cells = this.#nodes.map((node, i) => {
@@ -50,7 +49,7 @@ export class Lanes {
       return LIFE_LINES[this.#lifeLines[i] ?? 'down'];
     });
     const time = (atNs / 1e9).toFixed(6).padStart(TIME_WIDTH);
-    return this.#broken(parts).map((text) => this.#line(time, cells, text));
+    return this.#wrap(parts).map((text) => this.#line(time, cells, text));
   }
 
   #line(time: string, cells: readonly string[], text: string): string {
@@ -58,7 +57,7 @@ export class Lanes {
     return `${time.padEnd(TIME_WIDTH)}  ${lanes}${text}`.trimEnd();
   }
 
-  #broken(parts: readonly string[]): string[] {
+  #wrap(parts: readonly string[]): string[] {
     const lines: string[] = [];
     let line = '';
     for (const part of parts.flatMap((one) => this.#chunks(ascii(one)))) {
@@ -71,7 +70,7 @@ export class Lanes {
     return [...lines, line];
   }
 
-  /** Between words where it can be. */
+  /** Splits an overlong part, at spaces if possible. */
   #chunks(part: string): string[] {
     const widthMax = this.#textWidth - CONTINUED.length;
     const chunks: string[] = [];
@@ -86,7 +85,9 @@ export class Lanes {
   }
 }
 
-/** `Raft §5.2` becomes `Raft section 5.2`; whatever else is not ASCII is written as JSON writes it. */
+/**
+ * Converts `Raft §5.2` to `Raft section 5.2` and escapes other non-ASCII characters as JSON does.
+ */
 function ascii(text: string): string {
   return onOneLine(text.replaceAll('§§', 'sections ').replaceAll('§', 'section ')).replaceAll(
     /[^\u0020-\u007E]/g,

@@ -2,8 +2,8 @@ import type { Json } from '../../../../checker/index.ts';
 import { nodesOf, type Scenario, type ScheduledFault } from '../scenario.ts';
 
 /**
- * The scenario that begins with so many nodes: as they are named, the last ones gone; and such that
- * those stay that faults name most. Spares stay. Who asked a node that is gone asks another one.
+ * Returns variants with `count` initial members: one keeps the first nodes, and one keeps those
+ * that faults name most often. Spares are kept. Operations on a removed node move to another node.
  */
 export function fewerNodes(scenario: Scenario, count: number): readonly Scenario[] {
   const all = nodesOf({ nodes: scenario.nodes });
@@ -23,13 +23,13 @@ export function fewerNodes(scenario: Scenario, count: number): readonly Scenario
   }));
 }
 
-/** The scenario without its last spare. */
+/** Returns the scenario without its last spare node. */
 export function fewerSpares(scenario: Scenario): Scenario {
   const { spares = 0 } = scenario;
   return { ...withNodes(scenario, nodesOf(scenario).slice(0, -1)), spares: spares - 1 };
 }
 
-/** @param kept - they become `n1`, `n2`, … in this order */
+/** @param kept - the remaining nodes, which are renamed to `n1`, `n2`, … in this order */
 function withNodes(scenario: Scenario, kept: readonly string[]): Scenario {
   const all = nodesOf(scenario);
   const renamed = new Map<string, string | undefined>(all.map((name) => [name, undefined]));
@@ -43,14 +43,17 @@ function withNodes(scenario: Scenario, kept: readonly string[]): Scenario {
     ...scenario,
     faults: scenario.faults.flatMap((fault): readonly ScheduledFault[] => {
       const what = rename(fault.what as unknown as Json, renamed);
-      // SAFETY: of a fault's JSON only names of nodes were replaced, and items of its lists left out.
+      // SAFETY: only node names were replaced and list items removed, so the type still holds.
       return what === undefined ? [] : [{ ...fault, what: what as unknown as typeof fault.what }];
     }),
     load: operations === undefined ? load : { ...load, operations },
   };
 }
 
-/** Undefined where it names a node that is gone, but in a list: there it is left out. */
+/**
+ * Renames nodes in a JSON value. A removed node is dropped from lists; anywhere else it makes the
+ * result undefined.
+ */
 function rename(json: Json, renamed: ReadonlyMap<string, string | undefined>): Json | undefined {
   if (typeof json === 'string') return renamed.has(json) ? renamed.get(json) : json;
   if (Array.isArray(json)) return json.flatMap((item: Json) => listed(rename(item, renamed)));
@@ -65,7 +68,7 @@ function rename(json: Json, renamed: ReadonlyMap<string, string | undefined>): J
   return Object.fromEntries(entries);
 }
 
-/** Keeps a list from being flattened into the one around it. */
+/** Wraps an item for `flatMap`, so that a nested list is not flattened. */
 function listed(item: Json | undefined): readonly Json[] {
   return item === undefined ? [] : [item];
 }

@@ -6,7 +6,7 @@ import { plainProfile } from './profile.ts';
 import { cutTime, edges, rounded } from './time.ts';
 import { nameVictims } from './victims.ts';
 
-/** What takes away most comes first: the runs after it are cheap. */
+/** The passes that remove the most come first, which makes later runs cheap. */
 export const PASSES: readonly Pass[] = [
   stopAtViolation,
   onlyTheEnd,
@@ -23,10 +23,10 @@ export const PASSES: readonly Pass[] = [
   nameVictims,
 ];
 
-/** Once, at the end: it makes nothing smaller, and what does would undo it. */
+/** The cosmetic passes, which run once at the end because further shrinking would undo them. */
 export const LAST_PASSES: readonly Pass[] = [roundTimes];
 
-/** What would have begun after the violation. */
+/** Removes everything that is scheduled after the violation. */
 function* stopAtViolation(best: () => Failing): Generator<Candidate, void, boolean> {
   const { scenario, result } = best();
   const { violation, verdict, clientsBeganNs } = result;
@@ -37,21 +37,21 @@ function* stopAtViolation(best: () => Failing): Generator<Candidate, void, boole
   const durationNs = Math.max(MILLISECOND, Math.ceil(violation.atNs - clientsBeganNs));
   if (durationNs >= scenario.durationNs) return;
   yield {
-    what: 'no more after the violation',
+    what: 'ending at the violation',
     scenario: until(scenario, durationNs),
     isSimpler: true,
   };
 }
 
-/** What seeds of one end may cost together, in runs of the whole. */
+/** The budget for the seeds of one suffix, in units of a full run. */
 const END_RUNS = 12;
-/** What every run has beside the schedule: a first election, and the time after the last heal. */
+/** The fixed overhead of every run: the first election and the time after the last heal. */
 const BESIDE_MS = 1500;
 const END_SEEDS_MAX = 300;
 
 /**
- * The last so many milliseconds, as a run of its own. What came long before has rarely to do with it; but
- * without that it is another run, and only some seeds of it fail.
+ * Keeps only a suffix of the schedule, since early events rarely matter. The suffix is effectively
+ * a new run, so many seeds are tried.
  */
 function* onlyTheEnd(best: () => Failing): Generator<Candidate, void, boolean> {
   for (const ms of [250, 500, 1000, 2000, 4000, 8000, 16_000]) {
@@ -70,7 +70,7 @@ function* onlyTheEnd(best: () => Failing): Generator<Candidate, void, boolean> {
   }
 }
 
-/** Of a history that is judged at the end. */
+/** Shortens a run whose violation is found only by the history check at the end. */
 function* shorter(best: () => Failing): Generator<Candidate, void, boolean> {
   for (const share of [1 / 16, 1 / 8, 1 / 4, 1 / 2, 3 / 4, 7 / 8, 15 / 16]) {
     const { scenario } = best();
@@ -104,7 +104,10 @@ function* fewerFaults(best: () => Failing): Generator<Candidate, void, boolean> 
   });
 }
 
-/** What clients did becomes a list, of which single ones can be left out. */
+/**
+ * Replaces the workload with a script of the recorded operations, so that single operations can be
+ * removed.
+ */
 function* nameOperations(best: () => Failing): Generator<Candidate, void, boolean> {
   const { scenario, result } = best();
   if (scenario.load.operations !== undefined) return;
@@ -116,8 +119,9 @@ function* nameOperations(best: () => Failing): Generator<Candidate, void, boolea
     },
   );
   const load = { ...scenario.load, operations };
-  // It takes nothing away by itself, but lets single ones go: worth a search.
-  yield { what: 'named operations', scenario: { ...scenario, load }, isSimpler: true, share: 0.5 };
+  // This removes nothing by itself, but it enables later passes and is worth trying with other
+  // seeds.
+  yield { what: 'scripted operations', scenario: { ...scenario, load }, isSimpler: true, share: 0.5 };
 }
 
 function* fewerOperations(best: () => Failing): Generator<Candidate, void, boolean> {
@@ -130,13 +134,16 @@ function* fewerOperations(best: () => Failing): Generator<Candidate, void, boole
   });
 }
 
-/** ddmin (Zeller & Hildebrandt 2002), by complements: all at once, then halves, down to single ones. */
+/**
+ * Removes list items by the complement step of ddmin (Zeller & Hildebrandt 2002): all items, then
+ * halves, down to single items.
+ */
 function* thinned<T>(
   what: string,
   of: { readonly list: () => readonly T[]; readonly having: (list: readonly T[]) => Scenario },
 ): Generator<Candidate, void, boolean> {
   for (let size = of.list().length; size >= 1; size = size === 1 ? 0 : Math.ceil(size / 2)) {
-    // From the end: what comes late moves the least.
+    // Start from the end, where a removal changes the least.
     let end = of.list().length;
     while (end > 0) {
       const list = of.list();
@@ -153,7 +160,7 @@ function* thinned<T>(
   }
 }
 
-/** The same stretches of time for everything. */
+/** Removes equal time intervals from the schedule, from halves down to 1/32. */
 function* cutHalves(best: () => Failing): Generator<Candidate, void, boolean> {
   for (let parts = 2; parts <= 32; parts *= 2) {
     const lengthNs = Math.ceil(best().scenario.durationNs / parts);
@@ -172,10 +179,10 @@ function* cutHalves(best: () => Failing): Generator<Candidate, void, boolean> {
   }
 }
 
-/** Many of them are nothing a person would count. */
+/** Gaps are not shrunk while the schedule has more boundaries than this. */
 const EDGES_MAX = 60;
 
-/** The time between two things of the schedule: all of it, or most, or half. */
+/** Removes all, most or half of each gap between two scheduled events. */
 function* cutGaps(best: () => Failing): Generator<Candidate, void, boolean> {
   for (let at = edges(best().scenario).length - 1; at > 0; at--) {
     for (const kept of [0, 0.1, 0.5]) {
@@ -186,7 +193,7 @@ function* cutGaps(best: () => Failing): Generator<Candidate, void, boolean> {
       if (fromNs === undefined || toNs === undefined || toNs - fromNs < MILLISECOND) break;
       const keptNs = Math.ceil((toNs - fromNs) * kept);
       const isTaken = yield {
-        what: `a pause of ${seconds(toNs - fromNs)} less`,
+        what: `a shorter gap than ${seconds(toNs - fromNs)}`,
         scenario: cutTime(scenario, { fromNs: fromNs + keptNs, toNs }),
         share: shareOf(toNs - fromNs - keptNs, scenario),
       };
@@ -208,7 +215,7 @@ function* shorterFaults(best: () => Failing): Generator<Candidate, void, boolean
   }
 }
 
-/** For loads whose operations cannot be named. */
+/** Reduces the concurrency and rate of a load that could not be scripted. */
 function* fewerClients(best: () => Failing): Generator<Candidate, void, boolean> {
   const { load } = best().scenario;
   if (load.operations !== undefined) return;
@@ -236,11 +243,11 @@ function* fewerClients(best: () => Failing): Generator<Candidate, void, boolean>
 
 function* fewerNodesPass(best: () => Failing): Generator<Candidate, void, boolean> {
   while ((best().scenario.spares ?? 0) > 0) {
-    const isTaken = yield { what: 'a spare less', scenario: fewerSpares(best().scenario) };
+    const isTaken = yield { what: 'one spare node fewer', scenario: fewerSpares(best().scenario) };
     if (!isTaken) break;
   }
   const { nodes } = best().scenario;
-  // Three first: two is a strange cluster, and one has no peers.
+  // Try three nodes first: two is an unusual cluster size, and a single node has no peers.
   for (const count of new Set([3, 2, 1, 4, 5, 6])) {
     if (count >= nodes || count >= best().scenario.nodes) continue;
     for (const scenario of fewerNodes(best().scenario, count)) {
@@ -251,7 +258,7 @@ function* fewerNodesPass(best: () => Failing): Generator<Candidate, void, boolea
   }
 }
 
-/** What means nothing any more where operations are named. */
+/** Resets the load settings that scripted operations make irrelevant. */
 function* plainLoad(best: () => Failing): Generator<Candidate, void, boolean> {
   const { scenario } = best();
   const { workload, operations } = scenario.load;
@@ -259,10 +266,10 @@ function* plainLoad(best: () => Failing): Generator<Candidate, void, boolean> {
   const plain = { concurrency: 1, keyOps: 100, values: null, settings: {}, ratePerSecond: null };
   const load = { workload, ...plain, deadlineNs: SECOND, operations };
   if (JSON.stringify(load) === JSON.stringify(scenario.load)) return;
-  yield { what: 'a plainer load', scenario: { ...scenario, load }, isSimpler: true };
+  yield { what: 'default load settings', scenario: { ...scenario, load }, isSimpler: true };
 }
 
-/** Numbers that a person can read. */
+/** Rounds the scheduled times for readability. */
 function* roundTimes(best: () => Failing): Generator<Candidate, void, boolean> {
   for (const unitNs of [10 * MILLISECOND, MILLISECOND]) {
     const { scenario } = best();
@@ -277,7 +284,7 @@ function* roundTimes(best: () => Failing): Generator<Candidate, void, boolean> {
   }
 }
 
-/** Of a run, when so much time of its schedule is cut. */
+/** Returns the fraction of a run that removing `cutNs` of its schedule saves. */
 function shareOf(cutNs: number, { durationNs }: Scenario): number {
   return cutNs / (durationNs + BESIDE_MS * MILLISECOND);
 }

@@ -4,7 +4,7 @@ import type { Candidate, Failing } from './candidate.ts';
 
 const always = (ns: number): RangeNs => ({ minNs: ns, maxNs: ns });
 
-/** Machines and tunables about which there is nothing to say. */
+/** A baseline profile with constant latencies and ordinary settings. */
 const PLAIN: SimProfile = {
   disk: { read: always(MILLISECOND), sync: always(2 * MILLISECOND) },
   latency: always(2 * MILLISECOND),
@@ -22,12 +22,14 @@ const PLAIN: SimProfile = {
   },
 };
 
-/** A disk that takes longer than a message there: what is said before it is on disk is seen at once. */
+/**
+ * A disk that is slower than the network, which immediately exposes messages sent before an fsync.
+ */
 const SLOW_DISK: SimProfile['disk'] = { ...PLAIN.disk, sync: always(10 * MILLISECOND) };
 
 /**
- * How wrong clocks may be, and what nodes believe of it, belong together: with one of them plainer, what
- * is left would be a failure of the clocks.
+ * Keeps the real and the assumed clock drift bounds together. Simplifying only one could turn the
+ * failure into a clock misconfiguration.
  */
 function withClocksOf({ clockBoundPpm, node }: SimProfile, plain: SimProfile): SimProfile {
   const { leaseDriftPpm } = node;
@@ -42,18 +44,18 @@ function isSame(one: object, other: object): boolean {
   return JSON.stringify(one) === JSON.stringify(other);
 }
 
-/** All of it plain; else part by part. */
+/** Proposes the baseline profile as a whole, then one part at a time. */
 export function* plainProfile(best: () => Failing): Generator<Candidate, void, boolean> {
   const propose = (plain: SimProfile): Candidate | undefined => {
     const { scenario } = best();
     const profile = withClocksOf(scenario.profile, plain);
     if (isSame(scenario.profile, profile)) return undefined;
-    return { what: 'a plainer profile', scenario: { ...scenario, profile }, isSimpler: true };
+    return { what: 'a simpler profile', scenario: { ...scenario, profile }, isSimpler: true };
   };
   const current = (): SimProfile => best().scenario.profile;
   const proposals = [
     () => PLAIN,
-    // Not once the disks are plain: neither would be the end of it.
+    // Skip this once the disk is the baseline one, or the two proposals would alternate forever.
     () => (isSame(current().disk, PLAIN.disk) ? current() : { ...PLAIN, disk: SLOW_DISK }),
     () => ({ ...PLAIN, node: current().node }),
     () => ({ ...current(), node: PLAIN.node }),

@@ -10,7 +10,7 @@ import { cutTime } from './time.ts';
 import { shrink, type ShrinkOptions } from './shrink.ts';
 import { drawScenario } from '../swarm/swarm.ts';
 
-/** Fault `seed` begins at so many hundred milliseconds. */
+/** Creates a fault that starts at `seed` × 100 ms. */
 function fault(seed: number): ScheduledFault {
   return {
     atNs: seed * 100 * MILLISECOND,
@@ -37,7 +37,7 @@ const VIOLATION: Violation = {
 
 type Fails = (scenario: Scenario) => string | undefined;
 
-/** In place of a simulation: an operation every 100 ms, an event every millisecond. */
+/** Returns a fake simulation with one operation per 100 ms and one event per millisecond. */
 function pretend(fails: Fails): NonNullable<ShrinkOptions['run']> {
   return async (scenario, eventsMax): Promise<ScenarioResult> => {
     const invariant = fails(scenario);
@@ -64,7 +64,7 @@ function pretend(fails: Fails): NonNullable<ShrinkOptions['run']> {
 const holds = (scenario: Scenario, ...seeds: readonly number[]): boolean =>
   seeds.every((seed) => scenario.faults.some((one) => one.seed === String(seed)));
 
-test('only the faults without which nothing fails are left', async () => {
+test('shrinking keeps only the faults that the failure needs', async () => {
   const run = pretend((one) => (holds(one, 13, 37, 61) ? 'election-safety' : undefined));
   const shrunk = await shrink(scenarioOf(64), VIOLATION, { run });
   expect(shrunk.scenario.faults.map(({ seed }) => seed)).toEqual(['13', '37', '61']);
@@ -73,20 +73,20 @@ test('only the faults without which nothing fails are left', async () => {
   expect(shrunk.isFixedPoint).toBe(true);
 });
 
-test('time in which nothing has to happen is gone, and faults are as short as they can be', async () => {
+test('shrinking removes idle time and shortens faults', async () => {
   const run = pretend((one) => (holds(one, 13, 61) ? 'election-safety' : undefined));
   const { after } = await shrink(scenarioOf(64), VIOLATION, { run });
   expect(after.simulatedNs).toBeLessThan(100 * MILLISECOND);
 });
 
-test('another invariant that breaks instead is no smaller failure of this one', async () => {
+test('shrinking rejects a candidate that violates a different invariant', async () => {
   const run = pretend((one) => (one.faults.length < 10 ? 'log-matching' : 'election-safety'));
   const { scenario, result } = await shrink(scenarioOf(64), VIOLATION, { run });
   expect(scenario.faults).toHaveLength(10);
   expect(result.violation?.invariant).toBe('election-safety');
 });
 
-test('where a reduction moves the timing, another seed of the streams may still fail', async () => {
+test('shrinking tries other seeds when a reduction no longer fails with the current one', async () => {
   const run = pretend((one) =>
     one.faults.length > 30 || one.seed.endsWith('~2') ? 'election-safety' : undefined,
   );
@@ -95,7 +95,7 @@ test('where a reduction moves the timing, another seed of the streams may still 
   expect(scenario.seed).toBe('1~2');
 });
 
-test('the budget and the caller end the search with what it has', async () => {
+test('shrinking stops at its budget or signal and returns the best scenario so far', async () => {
   const run = pretend((one) => (holds(one, 13) ? 'election-safety' : undefined));
   const budget = { tries: 20, events: Infinity };
   const bounded = await shrink(scenarioOf(64), VIOLATION, { run, budget });
@@ -111,7 +111,7 @@ test('the budget and the caller end the search with what it has', async () => {
   expect(aborted.after).toEqual(aborted.before);
 });
 
-test('a candidate that cannot be run is none', async () => {
+test('shrinking rejects a candidate that cannot run', async () => {
   const sound = pretend(() => 'election-safety');
   const run: typeof sound = async (scenario, eventsMax) => {
     if (scenario.nodes < 4) throw new Error('the shape needs four nodes');
@@ -121,14 +121,14 @@ test('a candidate that cannot be run is none', async () => {
   expect(scenario.nodes).toBe(4);
 });
 
-test('a scenario that does not fail so is refused', async () => {
+test('shrinking throws if the scenario does not reproduce the violation', async () => {
   const run = pretend(() => undefined);
   await expect(shrink(scenarioOf(1), VIOLATION, { run })).rejects.toThrow('election-safety');
 });
 
 /**
- * The first seed that fails with a defect: not at once, which is small already, and not late, which takes its
- * time. Always with registers: a workload that comes to be would move it.
+ * Returns the first seed that fails with the bug after a moderate number of events. The workload is
+ * fixed, so that adding workloads does not change the seed.
  */
 async function failing(
   defect: string,
@@ -145,24 +145,24 @@ async function failing(
   throw new Error('no seed fails');
 }
 
-/** Those that a few seconds of simulated time bring out. */
+/** The planted bugs that a few seconds of simulated time expose. */
 const QUICK = ['vote-twice', 'acknowledge-before-fsync', 'truncate-on-old-append'];
 
-test.each(QUICK)('the failing schedule of %s goes to a quarter and less', async (defect) => {
+test.each(QUICK)('shrinking reduces the failing schedule of %s to at most a quarter', async (defect) => {
   const { scenario, violation } = await failing(defect);
   const { before, after, result, ...shrunk } = await shrink(scenario, violation, { defect });
   expect(result.violation?.invariant).toBe(violation.invariant);
   const entries = before.faults + before.operations;
   expect(after.faults + after.operations).toBeLessThanOrEqual(entries / 4);
   expect(after.events).toBeLessThanOrEqual(before.events / 4);
-  // It is a scenario like any other: the same run again, and no failure without the defect.
+  // The shrunk scenario reproduces the same run, and passes without the bug.
   const again = await runScenario(shrunk.scenario, planted(defect));
   expect(again.violation).toEqual(result.violation);
   expect(again.events).toBe(after.events);
   expect((await runScenario(shrunk.scenario)).violation).toBeUndefined();
 });
 
-test('the same search finds the same', async () => {
+test('shrinking is deterministic', async () => {
   const { scenario, violation } = await failing('vote-twice');
   const budget = { tries: 50, events: Infinity };
   const [one, two] = [
@@ -172,7 +172,7 @@ test('the same search finds the same', async () => {
   expect(two).toEqual(one);
 });
 
-test('with fewer nodes those stay that faults name, and who asked one that is gone asks another', () => {
+test('removing nodes can keep those that faults name, and redirects operations on removed nodes', () => {
   const what = {
     type: 'sim',
     fault: { type: 'power-failure', victims: ['n2', 'n5'] },
@@ -193,11 +193,12 @@ test('with fewer nodes those stay that faults name, and who asked one that is go
   expect(byMentions?.load.operations?.map(({ node }) => node)).toEqual(['n2', 'n2']);
 });
 
-test('time that is cut takes with it what begins and ends in it, and moves what is later', () => {
+test('cutting an interval drops the faults inside it and shifts later ones', () => {
   const base = scenarioOf(10);
   const cut = cutTime(base, { fromNs: 200 * MILLISECOND, toNs: 700 * MILLISECOND });
   expect(cut.durationNs).toBe(base.durationNs - 500 * MILLISECOND);
-  // 0 and 100 ms last until 400 and 500 ms; 200 ms is inside; 300 ms and later last beyond 700 ms.
+  // Faults 0 and 1 end inside the cut, fault 2 lies entirely inside it, and later ones end after
+  // it.
   expect(
     cut.faults.map(({ seed, atNs, durationNs }) => [seed, atNs / 1e6, durationNs / 1e6]),
   ).toEqual([
@@ -213,7 +214,7 @@ test('time that is cut takes with it what begins and ends in it, and moves what 
   ]);
 });
 
-test('a spare less, or a node less, keeps the names of the others apart (n1, n2, … then spares)', () => {
+test('removing a spare or a member renumbers the remaining nodes without collisions', () => {
   const aim = { type: 'set', voters: ['n2', 'n4', 'n5'] } as const;
   const fault = { type: 'membership', aim, isUndone: false } as const;
   const scenario: Scenario = {
@@ -232,6 +233,6 @@ test('a spare less, or a node less, keeps the names of the others apart (n1, n2,
   expect(votersOf(lessSpare)).toEqual(['n2', 'n4']);
   const [lessNode] = fewerNodes(scenario, 2);
   expect(lessNode).toMatchObject({ nodes: 2, spares: 2 });
-  // n3 is gone: the spares follow n1 and n2.
+  // With n3 removed, the spares become n3 and n4.
   expect(lessNode === undefined ? undefined : votersOf(lessNode)).toEqual(['n2', 'n3', 'n4']);
 });

@@ -6,22 +6,25 @@ import type { Scenario } from '../scenario.ts';
 import type { Candidate, Failing, Pass } from './candidate.ts';
 import { LAST_PASSES, PASSES } from './passes.ts';
 
-/** How much there is of a failing run. */
+/** The size of a failing run. */
 export interface ScheduleSize {
   readonly faults: number;
-  /** That clients began, final reads included. */
+  /** The number of invoked operations, including final reads. */
   readonly operations: number;
-  /** Of the simulation, until the violation. */
+  /** The number of simulation events until the violation. */
   readonly events: number;
   readonly nodes: number;
   readonly simulatedNs: number;
 }
 
-/** What a search may cost. No time: the same search finds the same, however fast the machine is. */
+/**
+ * The limits of shrinking. There is no time limit, so the result does not depend on the machine's
+ * speed.
+ */
 export interface ShrinkBudget {
-  /** Runs. */
+  /** The maximum number of runs. */
   readonly tries: number;
-  /** Of the simulation, of all runs together. */
+  /** The maximum number of simulation events over all runs. */
   readonly events: number;
 }
 
@@ -30,42 +33,47 @@ export const SHRINK_BUDGET: ShrinkBudget = { tries: 10_000, events: 20_000_000 }
 export interface ShrinkProgress {
   readonly tried: number;
   readonly events: number;
-  /** Of the smallest schedule so far. */
+  /** The size of the smallest failing run so far. */
   readonly size: ScheduleSize;
 }
 
 export interface ShrinkOptions {
-  /** Name of the planted one that the scenario failed with. */
+  /** The planted bug with which the scenario failed, if any. */
   readonly defect?: string | undefined;
   readonly budget?: ShrinkBudget | undefined;
-  /** Ends the search with what it has. */
+  /** Stops shrinking and returns the smallest scenario so far. */
   readonly signal?: AbortSignal | undefined;
-  /** Called before each run and within: the signal must have its turn. Throws to end the run. */
+  /**
+   * Called before and during each run to yield to the event loop. It may throw to abort the run.
+   */
   readonly breathe?: (() => Promise<void>) | undefined;
   readonly onProgress?: ((progress: ShrinkProgress) => void) | undefined;
-  /** In place of `runScenario` with that defect. Throws when the scenario cannot be run, or needs more events. */
+  /** Replaces `runScenario`. It must throw if the scenario cannot run or exceeds `eventsMax`. */
   readonly run?: ((scenario: Scenario, eventsMax: number) => Promise<ScenarioResult>) | undefined;
 }
 
 export interface Shrunk {
-  /** The smallest that was found: it breaks the invariant of the one that was given. */
+  /** The smallest scenario found that violates the same invariant. */
   readonly scenario: Scenario;
   readonly result: ScenarioResult;
   readonly before: ScheduleSize;
   readonly after: ScheduleSize;
-  /** Runs that it took. */
+  /** The number of runs performed. */
   readonly tried: number;
   readonly events: number;
-  /** What made it smaller, in order. */
+  /** The accepted reductions, in order. */
   readonly steps: readonly string[];
-  /** Nothing that is tried makes it any smaller; false when the budget or the caller ended the search. */
+  /**
+   * Whether no pass can reduce the scenario further. False if the budget or the signal stopped
+   * shrinking.
+   */
   readonly isFixedPoint: boolean;
 }
 
 /**
- * Where a reduction moves the timing, and the violation with it, other seeds of the streams may still
- * fail: so many are tried, and so many for one that takes all away (for a part of it, its part). First
- * few, until nothing gets smaller; then more, on what is cheap to run by now.
+ * A reduction may shift the timing so that only another seed still fails. Each round tries at least
+ * `least` other seeds, and up to `most` in proportion to the reduction. Later rounds try more,
+ * since runs are cheap by then.
  */
 const OTHER_SEEDS = [
   { least: 1, most: 20 },
@@ -74,11 +82,10 @@ const OTHER_SEEDS = [
 ] as const;
 
 /**
- * Searches for the smallest schedule that still breaks the same invariant, greedily: what reduces most
- * comes first, and whatever reduces is kept. Each candidate is run in full. Deterministic.
+ * Greedily searches for the smallest scenario that violates the same invariant, running each
+ * candidate in full. The result is deterministic.
  *
- * @param violation - what `scenario` ends with
- * @throws InvariantError when it does not
+ * @throws InvariantError if `scenario` does not end with `violation`
  */
 export async function shrink(
   scenario: Scenario,
@@ -93,7 +100,7 @@ export async function shrink(
     ((one, eventsMax) =>
       runScenario(one, { ...planted(defect), isHistoryDecided, eventsMax, breathe }));
   const result = await run(scenario, Infinity);
-  assert(result.violation?.invariant === invariant, `the scenario breaks ${invariant}`);
+  assert(result.violation?.invariant === invariant, `the scenario violates ${invariant}`);
   const search = new Search({ scenario, result }, invariant, { ...options, run });
   let isFixedPoint = true;
   for (const otherSeeds of OTHER_SEEDS) {
@@ -123,15 +130,17 @@ export function sizeOf(scenario: Scenario, result: ScenarioResult): ScheduleSize
   };
 }
 
-/** What a reader has to go through: an event is little, a fault a thing to think about. */
+/**
+ * Estimates the effort of reading a failure: an event costs little, and a fault or node costs much.
+ */
 function cost({ scenario, result }: Failing): number {
   const { events, operations, faults, nodes } = sizeOf(scenario, result);
   return events + 100 * operations + 1000 * faults + 1000 * nodes;
 }
 
-/** What is simpler may take a little longer. */
+/** A simpler scenario may cost this factor more. */
 const TOLERANCE = 1.1;
-/** How much longer than the best one a candidate is watched, beside that. */
+/** The extra events that a candidate may run beyond the tolerance. */
 const EVENTS_SLACK = 200;
 
 type OtherSeeds = (typeof OTHER_SEEDS)[number];
@@ -156,7 +165,7 @@ class Search {
     this.#run = options.run;
   }
 
-  /** @returns false when it had to stop before */
+  /** Repeats all passes until none helps. Returns false if the budget or the signal stopped it. */
   async untilNothingHelps(otherSeeds: OtherSeeds): Promise<boolean> {
     for (;;) {
       const before = this.best;
@@ -165,7 +174,7 @@ class Search {
     }
   }
 
-  /** @returns false when it had to stop before */
+  /** Runs each pass once. Returns false if the budget or the signal stopped it. */
   async once(passes: readonly Pass[], otherSeeds: OtherSeeds): Promise<boolean> {
     for (const pass of passes) {
       const candidates = pass(() => this.best);
@@ -202,7 +211,7 @@ class Search {
     return false;
   }
 
-  /** The seed that failed until now first. */
+  /** Returns the current seed, followed by `others` derived seeds. */
   #seeds(current: string, others: number): readonly string[] {
     const seeds = Array.from({ length: others }, (_, i) => `${this.#root}~${i + 1}`);
     return [current, ...seeds.filter((seed) => seed !== current)];
@@ -217,7 +226,7 @@ class Search {
       await breathe?.();
       result = await this.#run(scenario, eventsMax);
     } catch {
-      // A candidate that cannot be run, or goes on for longer, is none.
+      // A candidate that cannot run or exceeds the event limit is rejected.
       this.events += eventsMax;
       return undefined;
     }

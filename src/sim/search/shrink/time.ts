@@ -1,13 +1,16 @@
 import { MILLISECOND } from '../../../lib/duration.ts';
 import type { Scenario, ScheduledFault } from '../scenario.ts';
 
-/** Since clients began; `toNs` is not part of it. */
+/** A half-open time interval, relative to the start of the clients. */
 export interface Stretch {
   readonly fromNs: number;
   readonly toNs: number;
 }
 
-/** The scenario without a stretch of time: what begins and ends in it is gone, all that is later comes earlier. */
+/**
+ * Removes an interval from a scenario: faults and operations inside it are dropped, and later ones
+ * move earlier.
+ */
 export function cutTime(scenario: Scenario, stretch: Stretch): Scenario {
   const { fromNs, toNs } = stretch;
   const lengthNs = toNs - fromNs;
@@ -38,7 +41,7 @@ export function cutTime(scenario: Scenario, stretch: Stretch): Scenario {
   };
 }
 
-/** The scenario with all times of its schedule rounded to so many nanoseconds. */
+/** Rounds all scheduled times to a multiple of `unitNs`. */
 export function rounded(scenario: Scenario, unitNs: number): Scenario {
   const near = (ns: number): number => Math.round(ns / unitNs) * unitNs;
   const { load } = scenario;
@@ -59,7 +62,7 @@ export function rounded(scenario: Scenario, unitNs: number): Scenario {
   };
 }
 
-/** When something of the schedule begins or ends, each instant once, in order; 0 and the end among them. */
+/** Returns the sorted, distinct start and end times in a schedule, including 0 and its end. */
 export function edges({ durationNs, faults, load }: Scenario): readonly number[] {
   const times = [
     0,

@@ -2,10 +2,10 @@ import type { Json } from '../../../../checker/index.ts';
 import { nodesOf, type ScheduledFault } from '../scenario.ts';
 import type { Candidate, Failing } from './candidate.ts';
 
-/** Where a fault of the simulation says whom it hits. */
+/** The fields of a simulator fault that select victims. */
 const FIELDS: ReadonlySet<string> = new Set(['victims', 'of']);
 
-/** A node that is named is read more easily than `the leader`, and one more easily than several. */
+/** Replaces victim selectors with a single named node, which is easier to read. */
 export function* nameVictims(best: () => Failing): Generator<Candidate, void, boolean> {
   yield* pinned(best);
   for (let at = 0; at < best().scenario.faults.length; at++) {
@@ -26,7 +26,7 @@ export function* nameVictims(best: () => Failing): Generator<Candidate, void, bo
   }
 }
 
-/** What shapes of `nemesis/` made of the faults in this run. */
+/** Pins each nemesis fault to the victims that it had in the failing run. */
 function* pinned(best: () => Failing): Generator<Candidate, void, boolean> {
   const { scenario, result } = best();
   let isNew = false;
@@ -42,7 +42,7 @@ function* pinned(best: () => Failing): Generator<Candidate, void, boolean> {
   if (isNew) yield { what: 'named victims', scenario: { ...scenario, faults }, isSimpler: true };
 }
 
-/** Whom it hits is this one node, unless it is one that is named. */
+/** Replaces every victim selection with `node`, unless it already names a single node. */
 function onlyOn(json: Json, node: string): Json {
   if (json === null || typeof json !== 'object' || Array.isArray(json)) return json;
   return Object.fromEntries(

@@ -11,42 +11,45 @@ import { drawMembershipFault, drawSilence, MEMBERSHIP_LASTS, SILENCE_LASTS } fro
 import { drawSenderDeath, drawTaste, SIM_FAMILIES, type SimFaultSetting } from './sim-faults.ts';
 import { drawRareFaults, RARE_FAULTS, type RareFamily } from './rare-faults.ts';
 
-/** What faults are drawn for. */
+/** The properties of a scenario that influence its faults. */
 export interface FaultSetting {
   readonly nodes: number;
   readonly durationNs: number;
-  /** The largest election timeout: what is long and what is short is measured in it. */
+  /** The maximum election timeout, which is the unit of fault durations. */
   readonly electionNs: number;
-  /** Without faults for so long, a cluster must have made progress. */
+  /** The length of a fault-free interval, within which the cluster should make progress. */
   readonly calmNs: number;
-  /** `bounded`: none jumps. `drifting`: they do in any case, and leases are what is looked at. */
+  /**
+   * With `bounded`, clocks never jump. With `drifting`, all clocks drift and the faults target
+   * leases.
+   */
   readonly clocks: 'any' | 'bounded' | 'drifting';
-  /** Members come and go. */
+  /** Whether the scenario has membership changes. */
   readonly changesMembers: boolean;
-  /** Snapshots are sent again and again. */
+  /** Whether logs are compacted so often that snapshots are sent frequently. */
   readonly compactsOften: boolean;
-  /** Nodes have another election timeout once they were started again. */
+  /** Whether restarted nodes use a different election timeout. */
   readonly changesTimeout: boolean;
-  /** Since their logs are bounded by bytes. */
+  /** Whether clients write large values, to exercise the byte limit of logs. */
   readonly writesLongValues: boolean;
-  /** Names of families that come in any case. */
+  /** The names of fault families that must be included. */
   readonly asked?: readonly string[] | undefined;
 }
 
 interface Setting extends FaultSetting, SimFaultSetting {
-  /** How much a seed likes each shape of a nemesis. */
+  /** The weight of each nemesis shape for this seed. */
   readonly shapes: ReadonlyMap<NemesisShape, number>;
 }
 
 /**
- * What a simulated cluster lets a nemesis break. What it can be asked for itself is drawn apart from that, and the
- * simulator has faults of disks and clocks of its own.
+ * The capabilities whose nemeses the swarm draws. Admin operations are drawn separately, and the
+ * simulator has its own disk and clock faults.
  */
 const SIMULATED: ReadonlySet<Capability> = new Set<Capability>(['processes', 'links']);
 const BREAKING = [...nemeses.values()].filter(({ requires }) => SIMULATED.has(requires));
 /**
- * Drawn together. Every other kind is a rare fault, and has random numbers of its own: so a new kind leaves
- * seeds that do not draw it as they are.
+ * The nemesis kinds that share one PRNG stream. Any other kind is a rare fault with its own stream,
+ * so that adding a kind does not change the seeds that do not draw it.
  */
 const TOGETHER: ReadonlySet<string> = new Set(['partition', 'kill', 'pause', 'slow', 'reset']);
 const drawnTogether = BREAKING.filter(({ kind }) => TOGETHER.has(kind));
@@ -60,12 +63,12 @@ function drawShapes(random: Random): ReadonlyMap<NemesisShape, number> {
   return new Map(all.map((shape) => [shape, logUniform(random, 1, 100)]));
 }
 
-/** One sort of fault that a seed turns on or off as a whole. */
+/** A group of faults that a seed enables or disables as a whole. */
 export interface Family {
   readonly name: string;
   readonly nodesMin: number;
   readonly isBackground?: true;
-  /** In election timeouts. */
+  /** The duration range, in election timeouts. */
   readonly lasts: { readonly min: number; readonly max: number };
   readonly draw: (setting: Setting, random: Random) => FaultKind;
 }
@@ -102,12 +105,12 @@ function ofNemesis(kind: string): Family {
   };
 }
 
-/** Per lane: a schedule that nobody could read finds nothing that a shorter one does not. */
+/** More faults in one lane would make a schedule unreadable without finding more bugs. */
 const FAULTS_PER_LANE_MAX = 80;
 
 /**
- * The faults of a seed, spread over its whole time. Which families it knows at all is drawn first: what
- * is on everywhere hides what only one thing alone, or a rare pair, can bring about.
+ * Draws the faults of a seed over its entire duration. The enabled families are drawn first,
+ * because enabling everything hides bugs that need one fault alone or a rare pair.
  */
 export function drawFaults(given: FaultSetting, random: Random): readonly ScheduledFault[] {
   const setting: Setting = {
@@ -158,7 +161,7 @@ export function drawFaults(given: FaultSetting, random: Random): readonly Schedu
   return faults.toSorted((a, b) => a.atNs - b.atNs);
 }
 
-/** Beside whatever else a seed has. */
+/** The lane of membership changes, which runs alongside the other faults. */
 const MEMBERSHIP: Weighted = [
   [
     1,
@@ -171,7 +174,7 @@ const MEMBERSHIP: Weighted = [
   ],
 ];
 
-/** And beside these changes, in some seeds. */
+/** The lane that mutes leaders during membership changes. */
 const SILENCE: Weighted = [
   [
     1,
@@ -184,7 +187,7 @@ const SILENCE: Weighted = [
   ],
 ];
 
-/** In some seeds, beside whatever else they have. */
+/** The lane that crashes snapshot senders, which only some seeds have. */
 const SENDERS: Weighted = [
   [
     1,
@@ -204,7 +207,8 @@ function drawFamilies({ nodes, clocks, changesTimeout }: FaultSetting, random: R
     ({ nodesMin, name }) => nodesMin <= nodes && (clocks !== 'bounded' || name !== 'clock-jump'),
   );
   if (clocks === 'drifting') {
-    // Fast clocks make leaders; only a slow one that is cut off believes in its lease for too long.
+    // Fast clocks tend to win elections, but only an isolated leader with a slow clock overstays
+    // its lease.
     const names = ['transfer', 'partition', ...(changesTimeout ? ['kill'] : [])];
     return possible.filter(({ name }) => names.includes(name)).map((family) => [1, family]);
   }
@@ -230,7 +234,7 @@ function drawFamilies({ nodes, clocks, changesTimeout }: FaultSetting, random: R
   }
 }
 
-/** One fault that is on most of the time, and that others overlap. */
+/** Draws one long-lasting fault family that the other faults overlap. */
 function drawBackground(families: Weighted, random: Random): Weighted | undefined {
   const possible = families.filter(([, { isBackground }]) => isBackground === true);
   if (possible.length === 0 || chance(random, 0.3)) return undefined;
@@ -238,7 +242,7 @@ function drawBackground(families: Weighted, random: Random): Weighted | undefine
   return [[1, { ...weighted(random, possible), lasts }]];
 }
 
-/** Times in which no fault comes, and none is left. None where a run is too short for one. */
+/** Draws the fault-free intervals. A short run has none. */
 function calmStretches({ durationNs, calmNs }: FaultSetting, random: Random): readonly RangeNs[] {
   const countMax = Math.min(4, Math.floor(durationNs / (4 * calmNs)));
   const count = random.integer(0, countMax);
@@ -253,11 +257,11 @@ interface Lane {
   readonly setting: Setting;
   readonly families: Weighted;
   readonly calm: readonly RangeNs[];
-  /** Names the seeds of its faults. */
+  /** The prefix of the seeds of the lane's faults. */
   readonly lane: number | string;
 }
 
-/** One fault after the other; other lanes overlap it. */
+/** Draws a sequence of non-overlapping faults. Different lanes overlap each other. */
 function drawLane({ setting, families, calm, lane }: Lane, random: Random): ScheduledFault[] {
   const { durationNs, electionNs } = setting;
   const least = Math.max(100 * MILLISECOND, durationNs / FAULTS_PER_LANE_MAX);

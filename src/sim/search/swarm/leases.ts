@@ -6,14 +6,17 @@ import type { ScenarioLoad } from '../scenario.ts';
 import type { FaultSetting } from './faults.ts';
 import type { Constraints } from './swarm.ts';
 
-/** What a seed has of leases: who asks for them, and how clocks keep to what nodes believe of them. */
+/**
+ * The lease settings of a seed: how many reads use leases, and how the real clock drift relates to
+ * the assumed bound.
+ */
 export interface Leases {
   readonly load: (load: ScenarioLoad) => ScenarioLoad;
   readonly on: (profile: SimProfile) => SimProfile;
-  /** Undefined: left to the seed. */
+  /** The required workload, or undefined to let the seed choose. */
   readonly workload: string | undefined;
   readonly clocks: FaultSetting['clocks'];
-  /** Of all clocks, from the beginning; undefined: left to the seed. */
+  /** The initial drift of all clocks, or undefined to let the seed choose. */
   readonly drift: { readonly driftPpmMax: number } | undefined;
 }
 
@@ -26,8 +29,8 @@ const NONE: Leases = {
 };
 
 /**
- * In some seeds leases serve reads. Clocks are then as wrong as nodes are told, and no more; or, where
- * that is asked for, more.
+ * Enables lease reads in some seeds. Clock drift then stays within the configured bound, unless
+ * `driftsBeyondBound` is set.
  */
 export function drawLeases(
   random: Random,
@@ -36,7 +39,7 @@ export function drawLeases(
   if (driftsBeyondBound === true) return wrongClocks(random);
   if (readsByLease === true) return everywhere(random);
   if (!chance(random, 0.4)) return NONE;
-  // As machines are wrong, or as wrong as nothing is.
+  // Draw either a realistic or an extreme drift bound.
   const leaseDriftPpm = chance(random, 0.5)
     ? logUniform(random, 10, 1000)
     : logUniform(random, 1000, 300_000);
@@ -56,24 +59,30 @@ export function drawLeases(
   };
 }
 
-/** Clocks are as wrong as nodes are told, from the beginning: who takes a lease to be longer is caught. */
+/**
+ * Lets clocks drift up to the configured bound from the start, which exposes a lease that is too
+ * long.
+ */
 function everywhere(random: Random): Leases {
   const leaseDriftPpm = logUniform(random, 10_000, 300_000);
   const leases = keenLeases(random, leaseDriftPpm, leaseDriftPpm);
   return { ...leases, on: (profile) => ({ ...leases.on(profile), clockBoundPpm: leaseDriftPpm }) };
 }
 
-/** So wrong that a slow leader's lease outlasts the patience of those that are fast. */
+/**
+ * Lets clocks drift so far that a slow leader's lease outlasts the election timeout of fast
+ * followers.
+ */
 function wrongClocks(random: Random): Leases {
   const leaseDriftPpm = logUniform(random, 10, 1000);
   return keenLeases(random, leaseDriftPpm, logUniform(random, 200_000, 500_000));
 }
 
 /**
- * Leases are what everybody asks for.
+ * Makes every read a lease read.
  *
- * @param leaseDriftPpm - what nodes are told of clocks
- * @param driftPpmMax - how wrong they are
+ * @param leaseDriftPpm - the drift bound that nodes assume
+ * @param driftPpmMax - the real drift bound
  */
 function keenLeases(random: Random, leaseDriftPpm: number, driftPpmMax: number): Leases {
   const keen = random.fork('keen');
@@ -81,15 +90,15 @@ function keenLeases(random: Random, leaseDriftPpm: number, driftPpmMax: number):
     load: (load) => ({ ...keenReaders(load, keen), leaseShare: 1 }),
     on: (profile) => ({ ...profile, node: { ...profile.node, checkQuorum: true, leaseDriftPpm } }),
     clocks: 'drifting',
-    // Others have no share of reads.
+    // Other workloads have no `readShare` setting.
     workload: 'register',
     drift: { driftPpmMax },
   };
 }
 
 /**
- * Most of what they do is to read, and they do not wait long: whoever writes to a leader that was cut off
- * waits, and would soon ask it nothing any more, just when its lease is about to end.
+ * Makes clients mostly read, with short deadlines. Otherwise they would block on writes to an
+ * isolated leader and send no reads just when its lease expires.
  */
 function keenReaders(load: ScenarioLoad, random: Random): ScenarioLoad {
   return {

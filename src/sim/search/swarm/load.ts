@@ -4,13 +4,13 @@ import { chance, logUniform, weighted } from '../draws.ts';
 import type { ScenarioLoad } from '../scenario.ts';
 import { simulated } from '../workloads.ts';
 
-/** What clients do together, about: enough to overlap, few enough to check. */
+/** The approximate total rate: high enough for operations to overlap, and low enough to check. */
 const OPERATIONS_PER_SECOND = 50;
 
 /**
- * What the clients of a seed do.
+ * Draws the client load of a seed.
  *
- * @param asked - the workload, where it is not left to the seed
+ * @param fixedWorkload - overrides the drawn workload
  */
 export function drawLoad(random: Random, asked?: string): ScenarioLoad {
   const concurrency = weighted(random, [
@@ -26,7 +26,8 @@ export function drawLoad(random: Random, asked?: string): ScenarioLoad {
   return {
     workload,
     concurrency,
-    // With few values, and crashed writes of each, long keys are hard to decide and prove no more.
+    // With few distinct values and indeterminate writes, long key histories are expensive to check
+    // and prove nothing more.
     keyOps: logUniform(random, 20, hasFewValues ? 100 : 400),
     values: hasFewValues ? random.integer(2, 6) : null,
     settings: {
@@ -40,7 +41,9 @@ export function drawLoad(random: Random, asked?: string): ScenarioLoad {
   };
 }
 
-/** Half of the seeds read and write registers, which cost least; the others share the rest. */
+/**
+ * Half of the seeds use registers, which are cheapest to check. The other workloads share the rest.
+ */
 function drawWorkload(registers: string, random: Random): string {
   if (chance(random, 0.5)) return registers;
   const others = [...simulated.keys()].filter((name) => !REGISTERS.includes(name));
@@ -50,10 +53,13 @@ function drawWorkload(registers: string, random: Random): string {
 }
 
 const REGISTERS = ['register', 'rw-register'];
-/** These came later: drawn apart, so that most seeds still do what they did before. */
+/**
+ * These workloads were added later. They are drawn separately so that most seeds kept their
+ * scenario.
+ */
 const LATER = ['bank', 'staleness', 'churn'];
 
-/** What a workload lets its user choose beside what all have. */
+/** Draws the workload-specific settings. */
 function settingsOf(workload: string, random: Random): Readonly<Record<string, number>> {
   switch (workload) {
     case 'append':
@@ -64,7 +70,7 @@ function settingsOf(workload: string, random: Random): Readonly<Record<string, n
     case 'lock':
       return {
         expiringShare: random.pick([0, 0.3, 0.7, 1]),
-        // Shorter than an election, and longer than a fault.
+        // Leases range from shorter than an election to longer than a fault.
         leaseMs: logUniform(random, 50, 20_000),
       };
     case 'txn':

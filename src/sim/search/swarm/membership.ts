@@ -3,11 +3,11 @@ import { MILLISECOND } from '../../../lib/duration.ts';
 import type { MembershipAim, MembershipFault, MuteLeaderFault } from '../../faults/faults.ts';
 import { chance, logUniform, weighted } from '../draws.ts';
 
-/** Of the seeds. */
+/** The fraction of seeds with membership changes. */
 const SHARE = 0.4;
 const NODES_MAX = 7;
 
-/** Whether members come and go in a seed, and how many nodes start empty for it. */
+/** Draws the number of spare nodes, or undefined if the seed has no membership changes. */
 export function drawSpares(
   random: Random,
   nodes: number,
@@ -23,7 +23,7 @@ export function drawSpares(
   return Math.min(wished, NODES_MAX - nodes);
 }
 
-/** In election timeouts: some changes end while they are under way. */
+/** The duration range in election timeouts. Some faults end while their change is in progress. */
 export const MEMBERSHIP_LASTS: { readonly min: number; readonly max: number } = {
   min: 0.5,
   max: 15,
@@ -35,7 +35,7 @@ export function drawMembershipFault(random: Random): MembershipFault {
 
 function drawAim(random: Random): MembershipAim {
   const of = random.pick(['leader', 'follower', 'any'] as const);
-  // One, some, or as many as there are.
+  // Change one node, a few, or as many as possible.
   const count = weighted(random, [
     [4, 1],
     [3, random.integer(2, 3)],
@@ -48,10 +48,10 @@ function drawAim(random: Random): MembershipAim {
   ]);
 }
 
-/** In election timeouts: changes come and go meanwhile. */
+/** The duration range in election timeouts, long enough to span several membership changes. */
 export const SILENCE_LASTS: { readonly min: number; readonly max: number } = { min: 8, max: 40 };
 
-/** So long that others lead, change members themselves, and compact their logs. */
+/** Mutes a leader long enough for others to lead, change the membership and compact their logs. */
 export function drawSilence(electionNs: number, random: Random): MuteLeaderFault {
   return {
     type: 'mute-leader',

@@ -6,25 +6,25 @@ import { chance, logUniform, rangeNs, weighted } from '../draws.ts';
 const KIBIBYTE = 1024;
 const MEBIBYTE = 1024 * KIBIBYTE;
 
-/** What is not left to the seed. */
+/** The parts of a profile that the caller fixes. */
 interface AskedProfile {
   readonly driftPpmMax?: number;
-  /** Nodes that are started again have a much shorter election timeout. */
+  /** Whether restarted nodes use a much shorter election timeout. */
   readonly changesTimeout?: boolean | undefined;
-  /** Messages take long, and disks do not. */
+  /** Whether the network is slow and the disks are fast. */
   readonly isFar?: boolean | undefined;
-  /** Logs keep next to nothing behind their snapshots. */
+  /** Whether logs retain almost no entries after a snapshot. */
   readonly compactsOften?: boolean | undefined;
-  /** Logs are bounded by bytes. */
+  /** Whether logs are limited by bytes. */
   readonly boundsLog?: boolean | undefined;
-  /** Not each write is synced. */
+  /** Whether `raft.fsync` is `interval` or `never`. */
   readonly syncsLazily?: boolean | undefined;
 }
 
 /**
- * The machines, the network and the tunables of a seed. Timing keeps what Raft asks for (§5.6,
- * broadcast time ≪ election timeout), so that liveness may be asked of every seed; how far it keeps it
- * is drawn, from hardly to amply.
+ * Draws the machines, network and node settings of a seed. The timing always meets Raft's
+ * requirement (§5.6, broadcast time ≪ election timeout), so that liveness can be checked for every
+ * seed. The margin varies from narrow to wide.
  */
 export function drawProfile(random: Random, asked: AskedProfile = {}): SimProfile {
   const { isFar = false } = asked;
@@ -41,7 +41,7 @@ export function drawProfile(random: Random, asked: AskedProfile = {}): SimProfil
   });
   const read = rangeNs(disks, { minNs: 10 * MICROSECOND, maxNs: MILLISECOND, spread: 4 });
   const driftPpmMax = asked.driftPpmMax ?? drawDrift(random.fork('drift'));
-  // There and back, and the disk of the slower half on the way.
+  // The broadcast time is a round trip plus one fsync.
   const broadcastNs = 2 * latency.maxNs + sync.maxNs;
   return {
     disk: { read, sync, write: rangeNs(disks, { minNs: 1000, maxNs: 200_000, spread: 4 }) },
@@ -83,11 +83,11 @@ function drawTunables(
   },
 ): Omit<NodeProfile, 'segmentBytesMax'> {
   const heartbeatIntervalNs = logUniform(random, 30 * MILLISECOND, 200 * MILLISECOND);
-  // The slowest clock's heartbeats, one of them a little late, by the fastest clock.
+  // The fastest clock must tolerate a slightly late heartbeat from the slowest clock.
   const apart = (1e6 + driftPpmMax) / (1e6 - driftPpmMax);
   const least = Math.ceil(apart * (heartbeatIntervalNs * 1.5 + 2 * broadcastNs));
   const minNs = logUniform(random, least, 5 * least);
-  // Narrow draws split votes.
+  // A narrow timeout range provokes split votes.
   const spread = chance(random, 0.3) ? 1.02 + 0.2 * random.float() : 1.3 + 1.7 * random.float();
   const timeoutOf = (ns: number): RangeNs => ({ minNs: ns, maxNs: Math.ceil(ns * spread) });
   return {
@@ -99,12 +99,12 @@ function drawTunables(
     maxBytesPerAppend: random.pick([64, 1024, 65_536]),
     maxInflightAppends: random.pick([1, 2, 4, 8, 16]),
     requestTimeoutNs: logUniform(random, 200 * MILLISECOND, 5 * SECOND),
-    // Hardly longer than an operation, longer than a fault, or longer than most runs.
+    // The expiry ranges from barely longer than an operation to longer than most runs.
     sessionExpiryNs: MILLISECOND * Math.round(logUniform(random.fork('sessions'), 500, 60_000)),
   };
 }
 
-/** The election timeout is changed while the cluster runs, node by node. */
+/** In some seeds, the election timeout changes node by node as nodes restart. */
 function drawChange(
   random: Random,
   least: number,
@@ -116,12 +116,13 @@ function drawChange(
 }
 
 /**
- * How the log is kept: in segments that roll at every batch, now and then, or never; with snapshots, often so
- * many that something else happens while one is taken, sent or installed.
+ * Draws the segment size and snapshot settings. Snapshots are often frequent enough for faults to
+ * hit while one is taken, sent or installed.
  */
 function drawLog(random: Random): Pick<NodeProfile, 'segmentBytesMax' | 'snapshots'> {
   const segments = random.fork('segments');
-  // Nothing is removed then: of thousands of small files each start would read every one.
+  // Without snapshots no segment is removed, so small segments would make every start read
+  // thousands of files.
   if (chance(random, 0.1)) return { segmentBytesMax: segments.pick([65_536, 64 * MEBIBYTE]) };
   const threshold = logUniform(random, 20, 500);
   return {
@@ -134,7 +135,7 @@ function drawLog(random: Random): Pick<NodeProfile, 'segmentBytesMax' | 'snapsho
     ]),
     snapshots: {
       threshold,
-      // From none at all to so many that the snapshot before is as good as the last one.
+      // Retain from no entries to enough that the previous snapshot is still usable.
       trailing: chance(random, 0.2) ? 0 : logUniform(random, 1, 2 * threshold),
       sliceBytes: random.pick([256, 1024, 65_536]),
       chunkBytes: random.pick([64, 512, 4096, 65_536]),
@@ -143,18 +144,18 @@ function drawLog(random: Random): Pick<NodeProfile, 'segmentBytesMax' | 'snapsho
   };
 }
 
-/** Whoever misses a few entries has to be sent a snapshot. */
+/** Compacts so aggressively that a follower which misses a few entries needs a snapshot. */
 function withFewEntries(
   log: Pick<NodeProfile, 'segmentBytesMax' | 'snapshots'>,
   isAsked: boolean = false,
 ): Pick<NodeProfile, 'segmentBytesMax' | 'snapshots'> {
   if (!isAsked) return log;
-  // A piece at a time: a snapshot is on its way for a while.
+  // One small chunk at a time makes a snapshot transfer last a while.
   const pieces = { chunkBytes: 64, windowBytes: 64 };
   return { ...log, snapshots: { ...log.snapshots, threshold: 10, trailing: 0, ...pieces } };
 }
 
-/** Some logs are bounded by bytes: those of a cluster whose clients write long values. */
+/** In some seeds, logs are limited by bytes and clients write large values. */
 function drawLogBytes(random: Random, isAsked: boolean = false): Pick<NodeProfile, 'snapshots'> {
   if (!chance(random, 0.05) && !isAsked) return {};
   const bytes = (): number => logUniform(random, 64 * KIBIBYTE, 160 * KIBIBYTE);
@@ -162,25 +163,25 @@ function drawLogBytes(random: Random, isAsked: boolean = false): Pick<NodeProfil
   return { snapshots: { ...entries, thresholdBytes: bytes(), trailingBytes: bytes() } };
 }
 
-/** Without what keeps elections calm, now and then: it must be safe without. */
+/** Occasionally disables PreVote or CheckQuorum, since safety must not depend on them. */
 function drawElections(random: Random): Pick<NodeProfile, 'preVote' | 'checkQuorum'> {
   return { preVote: chance(random, 0.85), checkQuorum: chance(random, 0.85) };
 }
 
-/** Mostly none, as nodes have it: far below the least time that a request may take. */
+/** Most seeds use the default of no delay. Any delay stays far below the request timeout. */
 function drawBatchDelay(random: Random): Pick<NodeProfile, 'batchDelayNs'> {
   if (chance(random, 0.85)) return {};
   return { batchDelayNs: logUniform(random, 100 * MICROSECOND, 20 * MILLISECOND) };
 }
 
-/** Mostly each write is synced: little can be asked where it is not, once the power has failed. */
+/** Most seeds sync every write, since little can be checked after a power failure otherwise. */
 function drawFsync(random: Random, isLazy: boolean = false): Pick<NodeProfile, 'fsync'> {
   if (!chance(random, 0.15) && !isLazy) return {};
   if (chance(random, 0.4)) return { fsync: { mode: 'never' } };
   return { fsync: { mode: 'interval', everyNs: logUniform(random, MILLISECOND, 2 * SECOND) } };
 }
 
-/** Clocks that are right, as wrong as machines' are, or so wrong that whoever trusts them is caught. */
+/** Draws no drift, a realistic drift, or one large enough to expose any reliance on clocks. */
 function drawDrift(random: Random): number {
   return weighted(random, [
     [2, 0],

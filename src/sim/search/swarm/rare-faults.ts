@@ -3,9 +3,9 @@ import type { Random } from '../../../lib/prng.ts';
 import { chance, logUniform, weighted } from '../draws.ts';
 import type { Family, FaultSetting } from './faults.ts';
 
-/** A sort of fault that few seeds have, beside whatever else comes. */
+/** A fault family that only a few seeds have, in addition to their other faults. */
 export interface RareFamily extends Family {
-  /** Of the seeds that can have it. */
+  /** The fraction of eligible seeds that have this family. */
   readonly share: number;
   readonly mayCome: (setting: FaultSetting) => boolean;
 }
@@ -16,7 +16,7 @@ export const RARE_FAULTS: readonly RareFamily[] = [
     nodesMin: 3,
     lasts: { min: 0.1, max: 3 },
     share: 0.15,
-    // An empty directory does not say who joined since.
+    // An empty directory would not know about membership changes.
     mayCome: ({ changesMembers }) => !changesMembers,
     draw: ({ taste }, random) => ({
       type: 'sim',
@@ -47,7 +47,7 @@ export const RARE_FAULTS: readonly RareFamily[] = [
       type: 'sim',
       fault: {
         type: 'forged-values',
-        // A simulation keeps every entry that there ever was.
+        // The rate is low because a simulation keeps every entry in memory.
         everyNs: logUniform(random, 200 * MILLISECOND, SECOND),
         bytesMin: logUniform(random, 16 * 1024, 64 * 1024),
       },
@@ -77,7 +77,7 @@ export const RARE_FAULTS: readonly RareFamily[] = [
   },
 ];
 
-/** Those of these families that a seed has. */
+/** Draws which of the rare families a seed has. */
 export function drawRareFaults(
   families: readonly RareFamily[],
   setting: FaultSetting,

@@ -11,23 +11,23 @@ import type {
 import { PORT_CALLS } from '../../node-ports.ts';
 import { chance, logUniform, weighted } from '../draws.ts';
 
-/** What the simulation's own faults are drawn for. */
+/** The properties of a scenario that influence its simulator-only faults. */
 export interface SimFaultSetting {
   readonly nodes: number;
-  /** The largest election timeout. */
+  /** The maximum election timeout. */
   readonly electionNs: number;
   readonly taste: Taste;
 }
 
 /**
- * What a seed likes: drawn once, so that its faults go on at the same place again and again. Faults
- * that each hit somebody else and something else hardly ever add up to anything.
+ * The fault preferences of a seed. They are drawn once so that its faults hit the same spot
+ * repeatedly, since scattered faults rarely combine into a bug.
  */
 export interface Taste {
   readonly victims: readonly (readonly [number, Victims])[];
   readonly links: readonly (readonly [number, LinkDirection])[];
   readonly calls: readonly CrashFault['call'][];
-  /** Processes die at one of so many calls. */
+  /** The upper limit for the number of the port call at which a process crashes. */
   readonly nthMax: number;
 }
 
@@ -49,13 +49,15 @@ export function drawTaste(random: Random): Taste {
   };
 }
 
-/** One sort of fault of the simulation. */
+/** A family of simulator-only faults. */
 export interface SimFamily {
   readonly name: string;
   readonly nodesMin: number;
-  /** Goes on while others come and go: a thing that is wrong for long, and alone does little. */
+  /**
+   * Whether the fault suits a long duration alongside other faults, because it does little alone.
+   */
   readonly isBackground?: true;
-  /** How long, in election timeouts. */
+  /** The duration range, in election timeouts. */
   readonly lasts: { readonly min: number; readonly max: number };
   readonly draw: (setting: SimFaultSetting, random: Random) => SimFault;
 }
@@ -63,7 +65,7 @@ export interface SimFamily {
 const SHORT = { min: 0.01, max: 3 };
 const LONG = { min: 0.2, max: 12 };
 
-/** Everything that `injectFault` can do, a family for each that can come alone. */
+/** One family for each fault that `injectFault` can inject independently. */
 export const SIM_FAMILIES: readonly SimFamily[] = [
   {
     name: 'messages',
@@ -81,7 +83,7 @@ export const SIM_FAMILIES: readonly SimFamily[] = [
           lossRate: rate(),
           duplicateRate: rate(),
           reorderRate: rate(),
-          // Up to what comes long after others have taken over.
+          // A message may arrive long after a new leader has taken over.
           lateNsMax: logUniform(random, MILLISECOND, 4 * electionNs),
         },
       };
@@ -126,10 +128,10 @@ export const SIM_FAMILIES: readonly SimFamily[] = [
     name: 'clock-drift',
     nodesMin: 1,
     isBackground: true,
-    // Long enough to be still there when something else happens.
+    // The drift lasts long enough to overlap other faults.
     lasts: { min: 2, max: 60 },
     draw: ({ taste }, random) => {
-      // Little, as machines are wrong, or so much that whoever trusts a clock is caught.
+      // Draw a realistic drift, or one large enough to expose any reliance on clocks.
       const ppm = chance(random, 0.3)
         ? logUniform(random, 100, 50_000)
         : random.integer(50_000, 700_000);
@@ -199,7 +201,7 @@ export const SIM_FAMILIES: readonly SimFamily[] = [
     lasts: { min: 4, max: 24 },
     draw: ({ electionNs }, random) => ({
       type: 'mute-leader',
-      // Some messages there and back.
+      // The delay spans a few round trips.
       afterNsMax: logUniform(random, MILLISECOND, 50 * MILLISECOND),
       lastsNsMax: logUniform(random, electionNs, 6 * electionNs),
     }),
@@ -260,7 +262,7 @@ export const SIM_FAMILIES: readonly SimFamily[] = [
   },
   {
     name: 'bit-flips',
-    // The cluster allows it to a minority of its disks: of two nodes to none.
+    // Only a minority of disks may be damaged, which needs three nodes.
     nodesMin: 3,
     lasts: SHORT,
     draw: ({ taste }, random) => ({
@@ -283,7 +285,7 @@ export const SIM_FAMILIES: readonly SimFamily[] = [
     name: 'snapshot-flip-when-read',
     nodesMin: 3,
     isBackground: true,
-    // Followers are seldom so far behind that one is sent.
+    // The fault lasts long because followers rarely lag enough to need a snapshot.
     lasts: { min: 2, max: 60 },
     draw: () => ({
       type: 'disk',
@@ -293,7 +295,7 @@ export const SIM_FAMILIES: readonly SimFamily[] = [
   },
 ];
 
-/** Somewhere among the pieces that it sends. */
+/** Draws a crash at some point during a snapshot transfer. */
 export function drawSenderDeath(random: Random): SnapshotSenderFault {
   return {
     type: 'snapshot-sender',

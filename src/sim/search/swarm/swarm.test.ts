@@ -10,7 +10,7 @@ import { SIM_FAMILIES } from './sim-faults.ts';
 const drawn = (seeds: number, constraints = {}): Scenario[] =>
   Array.from({ length: seeds }, (_, seed) => drawScenario(String(seed), constraints));
 
-/** `kill:leader`, `disk:slow`, `crash`. */
+/** Returns a label such as `kill:leader`, `disk:slow` or `crash`. */
 function sort(what: FaultKind): string {
   if (what.type === 'nemesis') return `${what.kind}:${what.shape}`;
   const { fault } = what;
@@ -24,10 +24,10 @@ function sort(what: FaultKind): string {
   return fault.type === 'clock' ? `clock:${fault.change.type}` : fault.type;
 }
 
-/** The family of it: what a seed has or has not. */
+/** Returns the family that a fault belongs to. */
 const family = (what: FaultKind): string => (what.type === 'nemesis' ? what.kind : sort(what));
 
-test('the same seed draws the same, another one something else; constraints hold', () => {
+test('a scenario depends only on its seed and respects the constraints', () => {
   expect(drawScenario('7')).toEqual(drawScenario('7'));
   expect(drawScenario('7')).not.toEqual(drawScenario('8'));
   for (const one of drawn(50, { nodes: 5, simTimeNs: 10 * SECOND })) {
@@ -35,10 +35,10 @@ test('the same seed draws the same, another one something else; constraints hold
   }
 });
 
-test('every fault there is comes up, and every size of a cluster', () => {
+test('the swarm draws every fault and every cluster size', () => {
   const scenarios = drawn(600);
   const seen = new Set(scenarios.flatMap(({ faults }) => faults.map(({ what }) => sort(what))));
-  // All else has faults of the simulation's own.
+  // For other capabilities the simulator has its own faults.
   const isShared = (requires: string): boolean => requires === 'processes' || requires === 'links';
   const shapes = [...nemeses.values()].flatMap(({ kind, requires, shapes: all }) =>
     isShared(requires)
@@ -57,7 +57,7 @@ test('every fault there is comes up, and every size of a cluster', () => {
   expect(new Set(scenarios.map(({ nodes }) => nodes))).toEqual(new Set([1, 2, 3, 4, 5, 6, 7]));
 });
 
-test('every workload comes up; one that is asked for moves nothing else', () => {
+test('the swarm draws every workload, and fixing the workload changes nothing else', () => {
   const scenarios = drawn(200);
   expect(new Set(scenarios.map(({ load }) => load.workload))).toEqual(new Set(simulated.keys()));
   for (const one of scenarios.slice(0, 20)) {
@@ -67,7 +67,7 @@ test('every workload comes up; one that is asked for moves nothing else', () => 
   }
 });
 
-test('some seeds know no fault, some a single sort, some all of them', () => {
+test('the number of fault families per seed ranges from none to all', () => {
   const counts = drawn(600, { nodes: 5, simTimeNs: 600 * SECOND }).map(
     ({ faults }) => new Set(faults.map(({ what }) => family(what))).size,
   );
@@ -76,7 +76,7 @@ test('some seeds know no fault, some a single sort, some all of them', () => {
   for (const count of [0, 1, 2, 5, most]) expect(counts, String(count)).toContain(count);
 });
 
-test.each([10, 60, 600])('faults are spread over all of %i s, and end with it', (seconds) => {
+test.each([10, 60, 600])('faults are spread over the entire %i s of a run and end within it', (seconds) => {
   const durationNs = seconds * SECOND;
   const began: number[] = [];
   for (const { faults, nodes } of drawn(200, { simTimeNs: durationNs })) {
@@ -94,7 +94,7 @@ test.each([10, 60, 600])('faults are spread over all of %i s, and end with it', 
   }
 });
 
-test('timers leave messages and disks the time that they take (Raft §5.6)', () => {
+test('drawn election timeouts exceed the heartbeat interval plus the broadcast time (Raft §5.6)', () => {
   for (const { profile } of drawn(300)) {
     const { latency, disk, node, driftPpmMax = 0 } = profile;
     const slowest = 1 - driftPpmMax / 1e6;
@@ -103,7 +103,7 @@ test('timers leave messages and disks the time that they take (Raft §5.6)', () 
   }
 });
 
-test('where it is asked for, members come and go, or leases serve reads, in every seed', () => {
+test('the changesMembers and readsByLease constraints apply to every seed', () => {
   const seeds = Array.from({ length: 20 }, (_, i) => String(i));
   for (const seed of seeds) {
     const changing = drawScenario(seed, { nodes: 3, changesMembers: true });

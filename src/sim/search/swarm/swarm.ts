@@ -9,44 +9,50 @@ import { drawLoad } from './load.ts';
 import { drawSpares } from './membership.ts';
 import { drawProfile } from './profile.ts';
 
-/** What is not left to the seed. */
+/** The parts of a scenario that the caller fixes instead of drawing them. */
 export interface Constraints {
-  /** For how long clients and faults go on. Default 60 s. */
+  /** The simulated time for which clients and faults run. Defaults to 60 s. */
   readonly simTimeNs?: number | undefined;
-  /** 1 to 7. */
+  /** The cluster size, from 1 to 7. */
   readonly nodes?: number | undefined;
-  /** Name of one. */
+  /** The workload name. */
   readonly workload?: string | undefined;
-  /** Nodes beside the members everywhere, which come and go. */
+  /** Gives every seed membership changes. */
   readonly changesMembers?: boolean | undefined;
-  /** `raft.electionTimeout` is much shorter at nodes that are started again, everywhere. */
+  /** Gives restarted nodes a much shorter `raft.electionTimeout`. */
   readonly changesTimeout?: boolean | undefined;
-  /** Logs hold a few entries only, everywhere: whoever was away for a moment is sent a snapshot. */
+  /** Makes logs retain so few entries that a briefly absent node needs a snapshot. */
   readonly compactsOften?: boolean | undefined;
-  /** Messages take long everywhere, and disks do not. */
+  /** Makes the network slow and the disks fast. */
   readonly isFar?: boolean | undefined;
-  /** Logs are bounded by bytes, and clients write long values, everywhere. */
+  /** Limits logs by bytes and makes clients write large values. */
   readonly boundsLog?: boolean | undefined;
-  /** `raft.fsync` is `interval` or `never` everywhere. */
+  /** Sets `raft.fsync` to `interval` or `never`. */
   readonly syncsLazily?: boolean | undefined;
-  /** Names of sorts of faults that come everywhere, whatever else does. */
+  /** The names of fault families that every seed includes. */
   readonly faults?: readonly string[] | undefined;
-  /** Leases everywhere, on clocks that are as wrong as nodes are told. */
+  /** Makes all reads use leases, with clock drift up to the configured bound. */
   readonly readsByLease?: boolean | undefined;
-  /** Leases everywhere, on clocks that are more wrong than nodes believe: what must be caught. */
+  /**
+   * Makes all reads use leases, with clock drift beyond the configured bound. This must be
+   * detected.
+   */
   readonly driftsBeyondBound?: boolean | undefined;
 }
 
 const SIM_TIME_NS = 60 * SECOND;
-/** What calm is for in most seeds: elections may split, processes must start. */
+/**
+ * The length of most fault-free intervals in election timeouts, which allows for split votes and
+ * restarts.
+ */
 const CALM_ELECTIONS = 12;
-/** Entries in a log for each second of a run, at most about. */
+/** A rough upper estimate of the log growth. */
 const ENTRIES_PER_SECOND = 50;
 
 /**
- * Draws a scenario: each seed has its own mix of cluster size, machines, tunables, workload and faults,
- * so that rare combinations appear (swarm testing, Groce et al. 2012). The same seed and constraints
- * give the same scenario.
+ * Draws a scenario. Each seed has its own mix of cluster size, machines, settings, workload and
+ * faults, so that rare combinations occur (swarm testing, Groce et al. 2012). The same seed and
+ * constraints always give the same scenario.
  */
 export function drawScenario(seed: string, constraints: Constraints = {}): Scenario {
   const random = makeRandom(seed).fork('swarm');
@@ -94,7 +100,10 @@ export function drawScenario(seed: string, constraints: Constraints = {}): Scena
   };
 }
 
-/** Long enough to get on as a rule; in every third seed so long that liveness may be asked for in it. */
+/**
+ * Draws the length of fault-free intervals: usually enough for progress, and in a third of the
+ * seeds enough for a liveness check.
+ */
 function drawCalm(
   random: Random,
   { profile, nodes, durationNs }: Pick<Scenario, 'profile' | 'nodes' | 'durationNs'>,

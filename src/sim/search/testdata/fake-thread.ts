@@ -1,4 +1,5 @@
-// A thread of the pool whose seeds say what becomes of them: `ok`, `fail`, `slow-fail`, `hang`, `die`, `throw`.
+// A fake worker whose seed names select the outcome: `ok`, `fail`, `slow-fail`, `hang`, `die` or
+// `throw`.
 import { setTimeout } from 'node:timers/promises';
 import { noCounts } from '../../coverage/coverage.ts';
 import { Host } from '../../../lib/threads/host.ts';
@@ -29,7 +30,7 @@ function outcome(seed: string, isFailure: boolean): SeedOutcome {
 
 new Host<SeedThread>().serve(async ({ seed }) => {
   const what = seed.replace(/^\d+-/, '');
-  // As a run that never comes to its end: the thread hears nothing.
+  // Block the thread, like a run that never ends.
   if (what === 'hang') Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
   if (what === 'die') process.exit(3);
   if (what === 'throw') throw new Error('planted');

@@ -1,6 +1,6 @@
-// Writes the entries of the corpus that planted defects find: hunts each, and shrinks what it finds. To be run
-// again when the simulator has changed so much that an old schedule no longer shows its defect:
-//   node src/sim/search/testdata/make-corpus.ts [defect …]
+// Regenerates the corpus entries of planted bugs by searching for each bug and shrinking the
+// failure. Run it when a simulator change stops an old schedule from exposing its bug: node
+// src/sim/search/testdata/make-corpus.ts [defect …]
 import { writeFileSync } from 'node:fs';
 import { DEFECTS } from '../../../raft/defects/index.ts';
 import { SECOND } from '../../../lib/duration.ts';

@@ -1,4 +1,4 @@
-// A thread that runs one seed and answers with its whole trace: for those who compare threads.
+// The protocol of a thread that runs one seed and returns its full trace.
 import { nodeId } from '../../../raft/core/types.ts';
 import { Trace } from '../../trace/trace.ts';
 import { Host } from '../../../lib/threads/host.ts';
