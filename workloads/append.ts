@@ -2,11 +2,13 @@ import type { Workload } from '../src/contracts/workload.ts';
 import { growing, GROWING_SETTINGS, growingEffects } from './elements.ts';
 import { readOf } from './register-keys.ts';
 
-/** Lists to append to. A read returns the whole list, and so the order of all earlier appends. */
+/**
+ * Appends to lists. A read returns the entire list and so reveals the order of all earlier appends.
+ */
 export const append: Workload = {
   name: 'append',
-  about: 'appends to lists, and reads of all of it in order',
-  finds: 'elements that are lost, doubled or out of order, stale reads',
+  about: 'appends to lists and reads each list in full',
+  finds: 'lost, duplicated or reordered elements, stale reads',
   model: 'append-list',
   functions: ['read', 'append'],
   mutations: ['append'],

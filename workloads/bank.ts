@@ -16,7 +16,7 @@ import { GROUP_OPS, lettersOf, type Part, partsOf, READ, transaction } from './t
 
 const ACCOUNTS: WorkloadSetting = {
   name: 'accounts',
-  what: 'how many accounts a bank has',
+  what: 'the number of accounts per bank',
   fallback: 5,
   min: 2,
   max: 26,
@@ -25,7 +25,7 @@ const ACCOUNTS: WorkloadSetting = {
 
 const BALANCE: WorkloadSetting = {
   name: 'balance',
-  what: 'what each account holds in the beginning',
+  what: 'the initial balance of each account',
   fallback: 20,
   min: 1,
   max: 1_000_000,
@@ -41,8 +41,8 @@ const BALANCE: WorkloadSetting = {
  */
 export const bank: Workload = {
   name: 'bank',
-  about: 'money moved between the accounts of banks by transactions, and all accounts read at once',
-  finds: 'a total that changes, balances below zero: transfers done or seen in part, lost or twice',
+  about: 'transfers between bank accounts in transactions, and reads of all accounts at once',
+  finds: 'a changing total or negative balances, from partial, lost or duplicated transfers',
   model: 'txn-kv',
   isolationBy: 'balances',
   functions: ['txn'],

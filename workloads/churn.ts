@@ -7,37 +7,36 @@ import { settingOf } from './settings.ts';
 
 const REGISTERS: WorkloadSetting = {
   name: 'registers',
-  what: 'how many registers there are in the end; none is ever left behind',
+  what: 'the final number of registers, all of which stay in use',
   fallback: 100,
   min: 5,
   max: 10_000,
   isWhole: true,
 };
 
-/** How many registers are written to again and again. They are the first ones. */
+/** The number of hot registers, which are written repeatedly. They are the first ones created. */
 const BUSY = 4;
-/** Share of reads that go to these busy registers. The others read all registers in turn. */
+/** The fraction of reads that go to hot registers. The other reads cycle through all registers. */
 const BUSY_SHARE = 0.4;
-/** Share of writes that begin a new register, until there are enough. */
+/** The fraction of writes that create a register, until the limit is reached. */
 const NEW_SHARE = 0.1;
 
 /**
- * Registers that live as long as the run, for clusters whose members come and go.
+ * Registers that live for the entire run, for testing membership changes.
  *
- * In other workloads keys are soon replaced by new ones. A node that joins is then asked only for
- * recent writes, which it got from the log. Here most registers are written once and read for ever
- * after: each client reads them in turn, and every member reads them all at the end. So a new node
- * is soon asked for everything that was ever acknowledged, most of which it can know only from a
- * snapshot.
+ * Other workloads soon replace their keys, so a new member only serves recent writes, which it got
+ * from the log. Here most registers are written once and then read forever: each client cycles
+ * through them, and every member reads them all at the end. A new member must therefore serve old
+ * writes that it can only know from a snapshot.
  *
- * Values are unique, whatever `values` says: long histories with few values are hard to decide.
+ * Values are always unique, because long histories with few values are expensive to check.
  */
 export const churn: Workload = {
   name: 'churn',
   about:
-    'registers that live as long as the run, most of them written once, and all of them read in rounds',
+    'long-lived registers that are mostly written once and read in rounds',
   finds:
-    'what was acknowledged long ago and forgotten since, as by members that join (--nemesis membership)',
+    'old acknowledged writes that are lost later, for example by new members (--nemesis membership)',
   model: 'register',
   functions: ['read', 'write'],
   mutations: ['write'],
@@ -58,7 +57,7 @@ export const churn: Workload = {
       const known = places.get(client) ?? random.integer(0, registers.length - 1);
       const at = known < registers.length ? known : 0;
       places.set(client, at + 1);
-      return READ(defined(registers[at], 'it is one of them').key);
+      return READ(defined(registers[at], 'the register exists').key);
     };
     const write = () => {
       const isNew =
@@ -68,7 +67,7 @@ export const churn: Workload = {
         registers.push({ key: `k${registers.length}`, values });
       }
       const at = isNew ? registers.length - 1 : random.integer(0, BUSY - 1);
-      const { key, values } = defined(registers[at], 'it is one of them');
+      const { key, values } = defined(registers[at], 'the register exists');
       return { f: 'write', key, value: values.draw() };
     };
     return {

@@ -6,17 +6,17 @@ import { READ, readOf } from './register-keys.ts';
 import { settingOf } from './settings.ts';
 
 /**
- * By how much counters count. Each counter uses a single step, so that every sum names the
- * increment that led to it: a history can then be decided in linear time, whatever crashed. With
- * mixed steps, finding the increments in a sum would be a subset-sum problem.
+ * The possible increments. Each counter uses a single one, so that every sum identifies the
+ * increment that produced it and a history can be checked in linear time. Mixed increments would
+ * make that a subset-sum problem.
  */
 const STEPS = [1, 1, 2, 7, -3];
 
 /** Counters whose increments return the new sum. */
 export const counter: Workload = {
   name: 'counter',
-  about: 'increments that answer with the sum, and reads of it',
-  finds: 'increments that are lost or applied twice, one sum for two of them, stale reads',
+  about: 'increments that return the new sum, and reads',
+  finds: 'lost or duplicated increments, two increments with the same sum, stale reads',
   model: 'counter',
   functions: ['read', 'incr'],
   mutations: ['incr'],

@@ -12,7 +12,7 @@ import { settingOf } from './settings.ts';
 
 export const ELEMENTS: WorkloadSetting = {
   name: 'elements',
-  what: 'how many elements each of them gets, about, before a new one takes its place',
+  what: 'the approximate number of elements per collection before a new one replaces it',
   fallback: 50,
   min: 1,
   max: 10_000,
@@ -20,12 +20,12 @@ export const ELEMENTS: WorkloadSetting = {
 };
 
 /**
- * Collections that only grow and never hold an element twice. Every read returns the whole
- * collection, so each one is replaced after a limited number of elements. This keeps the history
- * linear in reads and elements, not in their product.
+ * Generates operations on grow-only collections of unique elements. Every read returns the entire
+ * collection, so each collection is replaced after a limited number of elements to keep the history
+ * size linear.
  *
  * @param put - the function that adds an element
- * @param look - the function that returns all elements
+ * @param read - the function that returns all elements
  */
 export function growing(
   { put, look }: { readonly put: string; readonly look: string },
@@ -57,7 +57,7 @@ export function growing(
 
 export const GROWING_SETTINGS: readonly WorkloadSetting[] = [READ_SHARE, KEYS, ELEMENTS];
 
-/** What an operation wrote or read: an added element, or all elements found. */
+/** Returns the element that an operation added, or all elements that it read. */
 export const growingEffects: NonNullable<Workload['effects']> = ({ f, value }, ok) => {
   if (f !== 'read' && f !== 'watch') return [{ type: 'wrote', value }];
   return Array.isArray(ok.value) ? ok.value.map((one) => ({ type: 'read', value: one })) : [];

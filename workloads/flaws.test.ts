@@ -6,11 +6,11 @@ import { workloads } from './index.ts';
 import { recordInProcess } from '../src/dev/testing/in-process.ts';
 import { FLAWS } from './testing/objects.ts';
 
-/** The others are tried on the planted stores. */
+/** The workloads that are checked per key. The others are tested against the planted stores. */
 const BY_KEY = [...workloads.values()].filter(({ isolationBy }) => isolationBy !== 'dependencies');
 const NAMES = BY_KEY.map(({ name }) => name);
 
-test('there is a list of flaws for every workload', () => {
+test('every workload that is checked per key has a list of flaws to find', () => {
   expect(NAMES.toSorted()).toEqual(Object.keys(FLAWS).toSorted());
 });
 
@@ -29,10 +29,10 @@ test('only churn finds a store that forgets old writes, because others soon stop
   expect(found).toEqual(['churn']);
 });
 
-describe.each(BY_KEY)('$name', (workload) => {
+describe.each(BY_KEY)('the $name workload', (workload) => {
   const { name } = workload;
 
-  test('decides every key of a correct store as valid, whatever answers are lost', async () => {
+  test('reports no violation for a correct store, even with lost responses', async () => {
     for (const lossRate of [0, 0.02, 0.1]) {
       const events = await recordInProcess({ seed: `correct ${lossRate}`, workload, lossRate });
       const verdict = decideHistory(name, events);
@@ -48,7 +48,7 @@ describe.each(BY_KEY)('$name', (workload) => {
     const seeds = ['1', '2', '3'];
     const found: boolean[] = [];
     for (const seed of seeds) {
-      // The flaws of kubernetes show early, and its histories take longer to judge.
+      // Most kubernetes flaws appear early, and its histories take longer to check.
       const seconds = name !== 'kubernetes' || flaw === 'lease-outlived' ? 20 : 4;
       const options = { seed, workload, flaw, durationNs: seconds * SECOND };
       found.push(decideHistory(name, await recordInProcess(options)).valid === false);

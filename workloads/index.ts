@@ -21,7 +21,7 @@ import { writeSkew } from './write-skew.ts';
 
 export { resolveWorkloadSettings } from './settings.ts';
 
-/** Every workload by its name. */
+/** All workloads by name. */
 export const workloads: ReadonlyMap<string, Workload> = new Map(
   [
     register,

@@ -6,7 +6,7 @@ import { partsOf } from './transactions.ts';
 const ALL = [...workloads.values()].filter(({ isolationBy }) => isolationBy === 'dependencies');
 
 test.each(ALL)(
-  '$name writes unique values, keeps keys short and reads all at the end',
+  'the $name workload writes unique values, limits writes per key and reads all keys at the end',
   (workload) => {
     const options = { keyOps: 200, concurrency: 1, values: undefined, settings: { keyWrites: 5 } };
     const generator = workload.generator(options, makeRandom('keys'));

@@ -13,12 +13,12 @@ import { KEYS, READ_SHARE } from './keys.ts';
 import { settingOf } from './settings.ts';
 import { type Part, partsOf } from './transactions.ts';
 
-/** How many keys one final transaction reads. etcd and the Raft node take at most 128. */
+/** The number of keys per final read transaction. etcd and the Raft node accept at most 128. */
 const FINAL_KEYS_AT_ONCE = 32;
 
 const KEY_WRITES: WorkloadSetting = {
   name: 'keyWrites',
-  what: 'how many writes a key gets before a new key takes its place',
+  what: 'the number of writes per key before a new key replaces it',
   fallback: 32,
   min: 1,
   max: 10_000,
@@ -27,20 +27,20 @@ const KEY_WRITES: WorkloadSetting = {
 
 const LENGTH: WorkloadSetting = {
   name: 'length',
-  what: 'how many reads and writes a transaction has at most',
+  what: 'the maximum number of reads and writes per transaction',
   fallback: 4,
   min: 1,
   max: 32,
   isWhole: true,
 };
 
-/** One read or write of a transaction. A slot stands for one of the keys that are active. */
+/** One read or write in a transaction. A slot refers to one of the active keys. */
 export interface Access {
   readonly type: 'read' | 'write';
   readonly slot: number;
 }
 
-/** What distinguishes the workloads that are judged by the dependencies of their transactions. */
+/** The definition of a workload whose transactions are checked by their dependency graph. */
 interface Pattern extends Pick<Workload, 'name' | 'about' | 'finds'> {
   readonly model: 'list-append' | 'rw-transactions';
   readonly settings: readonly WorkloadSetting[];
@@ -48,7 +48,7 @@ interface Pattern extends Pick<Workload, 'name' | 'about' | 'finds'> {
   readonly draw: (options: WorkloadOptions, random: Random) => readonly Access[];
 }
 
-/** Transactions of any length that read and write any of the active keys. */
+/** Transactions of random length that read and write random active keys. */
 export const RANDOM_ACCESSES: Pick<Pattern, 'settings' | 'draw'> = {
   settings: [READ_SHARE, KEYS, LENGTH],
   draw: (options, random) =>
@@ -59,11 +59,11 @@ export const RANDOM_ACCESSES: Pick<Pattern, 'settings' | 'draw'> = {
 };
 
 /**
- * Makes a workload of transactions over several keys. No value is written twice to a key, so a read
- * tells which transaction it saw. Every key that was written is read at the end.
+ * Creates a workload of multi-key transactions. No value is written twice to a key, so a read
+ * identifies the transaction that it saw. Every written key is read at the end.
  */
 export function isolationWorkload({ draw, settings, ...named }: Pattern): Workload {
-  const writeWord = named.model === 'list-append' ? 'append' : 'w';
+  const writeKind = named.model === 'list-append' ? 'append' : 'w';
   return {
     ...named,
     isolationBy: 'dependencies',
@@ -73,11 +73,11 @@ export function isolationWorkload({ draw, settings, ...named }: Pattern): Worklo
     effects: (_, { value }) => partsOf(value).map(effectOf),
     lookAt: (key) => [readAll([key])],
     generator(options, random): Generator {
-      const keys = new ActiveKeys(writeWord, options);
+      const keys = new ActiveKeys(writeKind, options);
       return {
         next: () => ({ type: 'invoke', invocation: keys.transaction(draw(options, random)) }),
         finalReads: () => keys.finalReads(),
-        // Transactions connect the keys, so none of them can be judged alone.
+        // Transactions connect the keys, so no key can be checked alone.
         takeFinishedKeys: () => [],
       };
     },
@@ -99,25 +99,25 @@ interface ActiveKey {
   accesses: number;
 }
 
-/** Gives slots their keys and writes their values, and replaces keys that are used up. */
+/** Maps slots to keys, assigns the written values, and replaces exhausted keys. */
 class ActiveKeys {
-  readonly #writeWord: string;
+  readonly #writeKind: string;
   readonly #options: WorkloadOptions;
   readonly #bySlot = new Map<number, ActiveKey>();
   #count = 0;
 
-  constructor(writeWord: string, options: WorkloadOptions) {
-    this.#writeWord = writeWord;
+  constructor(writeKind: string, options: WorkloadOptions) {
+    this.#writeKind = writeKind;
     this.#options = options;
   }
 
   transaction(accesses: readonly Access[]): Invocation {
-    // Replace keys first: within a transaction a slot means one key.
+    // Replace keys first, so that a slot refers to one key throughout a transaction.
     for (const { slot } of accesses) this.#renew(slot);
     const value = accesses.map(({ type, slot }): Part => {
-      const key = defined(this.#bySlot.get(slot), 'the slot was given a key');
+      const key = defined(this.#bySlot.get(slot), 'the slot has a key');
       key.accesses++;
-      return type === 'read' ? ['r', key.name, null] : [this.#writeWord, key.name, ++key.writes];
+      return type === 'read' ? ['r', key.name, null] : [this.#writeKind, key.name, ++key.writes];
     });
     return { f: 'txn', value };
   }

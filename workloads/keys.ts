@@ -8,12 +8,12 @@ import type {
 import { KeyRotation } from './generator/key-rotation.ts';
 import type { Random } from '../src/lib/prng.ts';
 
-/** How many keys are read at the end, unless more are active. */
+/** The number of keys that are read at the end, unless more are active. */
 const FINAL_KEYS = 32;
 
 export const READ_SHARE: WorkloadSetting = {
   name: 'readShare',
-  what: 'the share of operations that read',
+  what: 'the fraction of operations that are reads',
   fallback: 0.5,
   min: 0.05,
   max: 0.95,
@@ -21,36 +21,35 @@ export const READ_SHARE: WorkloadSetting = {
 
 export const KEYS: WorkloadSetting = {
   name: 'keys',
-  what: 'how many keys are active at a time',
+  what: 'the number of keys that are active at a time',
   fallback: 8,
   min: 1,
   max: 256,
   isWhole: true,
 };
 
-/** What a workload does with its objects, each of which is one key. */
+/** The options of a workload on independent objects, each of which is one key. */
 export interface OnKeys {
-  /** How many objects are active at a time. */
+  /** The number of objects that are active at a time. */
   readonly keys: number;
   readonly options: WorkloadOptions;
   readonly random: Random;
-  /** Makes the operations of one object. All of them must name its key. */
+  /** Creates the operations of one object. Each must carry the object's key. */
   readonly source: (key: string) => Source;
-  /** The final operations on an object, sent to every node at the end: see `Workload.lookAt`. */
+  /** Returns the final operations on an object, which are sent to every node at the end. */
   readonly lookAt: (key: string) => readonly Invocation[];
-  /** How many of the latest objects get final operations. Active objects always do. */
+  /** The number of recent objects that get final operations. Active objects always do. */
   readonly finalKeys?: number;
   /** Called for each key that will not be used again. */
   readonly finished?: (key: string) => void;
 }
 
 /**
- * Makes operations on independent objects, a few of which are active at a time.
+ * Generates operations on independent objects, a few of which are active at a time.
  *
- * Active key i has weight 1/(i+1)². With equal weights all keys would be replaced at the same
- * speed. Unequal ones give both kinds of history that find violations: hot keys, which all clients
- * use at once, and cold keys, which live for seconds and hold values from before, during and after
- * a fault.
+ * Active key i has weight 1/(i+1)². The unequal weights give both kinds of history that expose
+ * violations: hot keys, which all clients use at once, and cold keys, which live for seconds and so
+ * span a fault.
  */
 export function onKeys(parts: OnKeys): Generator {
   const { keys, options, random, source, lookAt, finalKeys = FINAL_KEYS, finished } = parts;

@@ -8,38 +8,45 @@ import { settingOf } from './settings.ts';
 
 const NAMESPACES: WorkloadSetting = {
   ...KEYS,
-  what: 'how many namespaces are active at a time',
+  what: 'the number of namespaces that are active at a time',
   fallback: 4,
 };
 
 const OBJECTS: WorkloadSetting = {
   name: 'objects',
-  what: 'how many objects a namespace holds at most',
+  what: 'the maximum number of objects per namespace',
   fallback: 4,
   min: 1,
   max: 32,
   isWhole: true,
 };
 
-/** The checker compares all operations of a namespace with each other, so namespaces stay short. */
+/**
+ * The checker compares all operations of a namespace pairwise, so each namespace gets only this
+ * many.
+ */
 const OPERATIONS_MAX = 200;
 /** The time to live of leases that expire. etcd grants no less with its default election timeout. */
 const LEASE_SECONDS = 2;
 
-/** Shares of all operations. The others are writes. */
+/** The fractions of all operations. The remainder are writes. */
 const SHARES = { list: 0.1, lease: 0.12, watch: 0.25 };
-/** Shares of writes: guarded by the client's own cache, which may be old; deletes; with a lease. */
+/**
+ * The fractions of writes that use the client's possibly stale cache, that delete, and that attach
+ * a lease.
+ */
 const WRITES = { cached: 0.3, deleting: 0.25, leased: 0.6 };
 
 /**
- * What Kubernetes asks of etcd. A key of the history is a namespace. Each client is a controller with
- * an informer: it lists the namespace, watches from the list's revision, and guards every write with
- * the revision that it knows of the object. It keeps an object alive by updating it with a new lease.
+ * Models how Kubernetes uses etcd. Each history key is a namespace. Each client is a controller
+ * with an informer: it lists the namespace, watches from the list's revision, and guards every
+ * write with the object's last known revision. It keeps an object alive by updating it with a new
+ * lease.
  */
 export const kubernetes: Workload = {
   name: 'kubernetes',
-  about: 'controllers that list, watch, write with guards and keep leases',
-  finds: 'stale lists, events that are skipped, doubled or invented, broken guards and leases',
+  about: 'controllers that list, watch, write with revision guards and hold leases',
+  finds: 'stale lists; skipped, duplicated or spurious events; violated guards and leases',
   model: 'kubernetes',
   functions: ['list', 'watch', 'create', 'update', 'delete', 'grant', 'revoke'],
   mutations: ['create', 'update', 'delete', 'grant', 'revoke'],
@@ -81,7 +88,7 @@ function isAppliedWrite({ f }: Invocation, { applied }: Ok): boolean {
   return ['create', 'update', 'delete'].includes(f) && applied !== false;
 }
 
-/** The changes that an answer tells of. The checker reports an answer of the wrong shape. */
+/** Returns the object versions in a response. The checker reports malformed responses. */
 function versionsIn(invocation: Invocation, ok: Ok): readonly Version[] {
   const { revision = 0, objects } = (ok.value ?? {}) as Answer;
   if (isAppliedWrite(invocation, ok)) {
@@ -104,10 +111,10 @@ class Controllers implements Source {
   readonly #key: string;
   readonly #names: readonly string[];
   readonly #random: Random;
-  /** By client: what it has listed and watched, and up to which revision. */
+  /** The informer of each client: its cache and the revision that it has reached. */
   readonly #informers = new Map<number, { revision: number; readonly cache: Cache }>();
-  /** The client behind each process with an operation under way. */
-  readonly #asking = new Map<number, number>();
+  /** The client of each process that has a pending operation. */
+  readonly #clientByProcess = new Map<number, number>();
   /** The newest versions that any client has seen. */
   readonly #newest: Cache = new Map();
   /** The revisions of the first and the last change that any client has seen. */
@@ -124,11 +131,11 @@ class Controllers implements Source {
   }
 
   next({ client, process }: Asked): Draw {
-    this.#asking.set(process, client);
+    this.#clientByProcess.set(process, client);
     return invoke({ ...this.#draw(client), key: this.#key });
   }
 
-  /** A watch of all known changes, if there are any. */
+  /** Returns a watch over all known changes, if there are any. */
   watchOfAll(): readonly Invocation[] {
     const value = { after: this.#first - 1, until: this.#last };
     return this.#last === 0 ? [] : [{ f: 'watch', key: this.#key, value }];
@@ -136,11 +143,11 @@ class Controllers implements Source {
 
   completed(process: number, invocation: Invocation, completion: Completion): void {
     const { f, key, value } = invocation;
-    const client = this.#asking.get(process);
+    const client = this.#clientByProcess.get(process);
     if (key !== this.#key || client === undefined) return;
-    this.#asking.delete(process);
+    this.#clientByProcess.delete(process);
     if (completion.type === 'ok') this.#answered(client, invocation, completion);
-    // After any other error an informer resumes where it was.
+    // After any other error, the informer resumes from its revision.
     else if (f === 'watch' && completion.error.includes('compacted'))
       this.#informers.delete(client);
     else if (completion.error.includes('lease not found')) {

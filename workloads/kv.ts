@@ -16,40 +16,39 @@ import { KEYS, onKeys, READ_SHARE } from './keys.ts';
 import { HandedOut } from './register-keys.ts';
 import { settingOf } from './settings.ts';
 
-/** Shares of the operations that change most keys. Their results do not depend on the old value. */
+/** The fractions of the mutations on keys without appends. */
 const OVERWRITING = { put: 0.6, cas: 0.3, delete: 0.1 };
-/** Shares of the operations that change keys with appends. */
+/** The fractions of the mutations on keys with appends. */
 const APPENDING = { put: 0.3, append: 0.5, cas: 0.1, delete: 0.1 };
 /**
- * Limits for keys with appends. When appends overlap or get no answer, a text may hold any of them
- * in any order, and the possibilities multiply. So such a key gets few operations, from few clients
- * at a time.
+ * The limits for keys with appends. Concurrent or indeterminate appends may appear in any order,
+ * which multiplies the possible values, so such a key gets few operations from few clients.
  */
 const APPENDED_OPS_MAX = 40;
 const APPENDED_CLIENTS_MAX = 5;
 
 const APPENDED_SHARE: WorkloadSetting = {
   name: 'appendedShare',
-  what: 'the share of keys that are appended to; they live for 40 operations at most',
+  what: 'the fraction of keys that get appends; each lives for at most 40 operations',
   fallback: 0.6,
   min: 0.05,
   max: 0.95,
 };
 
-/** How many recently seen values a CAS may expect. */
+/** The number of recently seen values that are remembered for CAS. */
 const SEEN_REMEMBERED = 4;
 
 const GET = (key: string): Invocation => ({ f: 'get', key, value: null });
 
 /**
- * Single keys with all operations of a key-value store. Values are texts, so that they can be
+ * Single keys with all operations of a key-value store. Values are strings, so that they can be
  * appended to.
  */
 export const kv: Workload = {
   name: 'kv',
-  about: 'texts that are put, got, deleted, compared and set, and appended to',
+  about: 'put, get, delete, compare-and-set and append on string values',
   finds:
-    'stale reads, writes and deletions that are lost or come back, appends that are lost or doubled',
+    'stale reads, lost or reverted writes and deletes, lost or duplicated appends',
   model: 'kv',
   functions: ['get', 'put', 'delete', 'cas', 'append'],
   mutations: ['put', 'delete', 'cas', 'append'],
@@ -64,7 +63,7 @@ export const kv: Workload = {
         if (ok.applied === false || !Array.isArray(value)) return [];
         return [{ type: 'wrote', value: defined(value[1], 'a CAS has a new value') }];
       default:
-        // The text after an append is not known, nor which deletion a reader sees.
+        // The value after an append is unknown, and a read cannot identify which delete it saw.
         return [];
     }
   },
@@ -98,9 +97,7 @@ function operations(
 ): Source {
   const { readShare, isAppended, options, random } = parts;
   const numbers = new HandedOut(options, random);
-  /**
-   * Makes a unique text: a letter for the function that wrote it, a number, and a space at the end.
-   */
+  /** Returns a unique string: a letter for the writing function, a number and a trailing space. */
   const text = (letter: string): string => `${letter}${numbers.draw()} `;
   // Appends make values unpredictable, so a CAS expects one that was seen recently.
   const seen: Json[] = [null];

@@ -1,11 +1,11 @@
 import type { Workload } from '../src/contracts/workload.ts';
 import { isolationWorkload, RANDOM_ACCESSES } from './isolation.ts';
 
-/** A read returns a whole list, and so the order of all appends to it. */
+/** A read returns an entire list and so reveals the order of all appends to it. */
 export const listAppend: Workload = isolationWorkload({
   name: 'list-append',
   about: 'transactions that append to several lists and read them',
-  finds: 'anomalies of isolation: dirty reads, lost updates, read skew, write skew, stale reads',
+  finds: 'isolation anomalies: dirty reads, lost updates, read skew, write skew, stale reads',
   model: 'list-append',
   ...RANDOM_ACCESSES,
 });

@@ -8,7 +8,7 @@ import { settingOf } from './settings.ts';
 
 const EXPIRING_SHARE: WorkloadSetting = {
   name: 'expiringShare',
-  what: 'the share of locks that expire; the others are held until they are released',
+  what: 'the fraction of locks that expire; the others are held until released',
   fallback: 0.5,
   min: 0,
   max: 1,
@@ -16,7 +16,7 @@ const EXPIRING_SHARE: WorkloadSetting = {
 
 const LEASE_MS: WorkloadSetting = {
   name: 'leaseMs',
-  what: 'for how long an expiring lock is held at most, in milliseconds of the store',
+  what: "the time to live of an expiring lock, in milliseconds on the store's clock",
   fallback: 1_000,
   min: 1,
   max: 3_600_000,
@@ -24,34 +24,34 @@ const LEASE_MS: WorkloadSetting = {
 };
 
 /**
- * How often a client that holds the lock releases or renews it. Otherwise it asks for the lock
+ * The probabilities that a holder releases or renews its lock. Otherwise it tries to acquire it
  * again.
  */
 const RELEASE_SHARE = 0.6;
 const RENEW_SHARE = 0.2;
-/** How often a client without the lock uses an old token. */
+/** The probability that a client without the lock uses an old token. */
 const OLD_TOKEN_SHARE = 0.15;
 const TOKENS_REMEMBERED = 4;
 /**
- * A lock that does not expire counts as lost after so many refusals in a row while no client knows
+ * A non-expiring lock counts as lost after this many failed acquires in a row while no client knows
  * its token.
  */
 const REFUSED_MAX = 8;
 
 /**
- * Locks with fencing tokens. Each lock either expires or does not, from the beginning.
+ * Locks with fencing tokens. Each lock is either always expiring or never expiring.
  *
- * A lock that does not expire must never have two holders. One that expires may be granted again at
- * any time, because only the store's clock decides that. But then the old token must never be
- * accepted again, which clients test by using old tokens.
+ * A non-expiring lock must never have two holders. An expiring lock may be granted again at any
+ * time, because only the store's clock decides that. The old token must then never be accepted,
+ * which clients test by using old tokens.
  *
- * When the holder of a lock that does not expire got no answer, nobody can release that lock. It is
- * replaced by a new one.
+ * If the response that granted a non-expiring lock is lost, no client can release it, so a new lock
+ * replaces it.
  */
 export const lock: Workload = {
   name: 'lock',
-  about: 'locks acquired, renewed and released by fencing tokens; half of them expire',
-  finds: 'a lock that two hold, a token that does not grow, an old token that is accepted',
+  about: 'acquires, renews and releases locks with fencing tokens; half of the locks expire',
+  finds: 'a lock with two holders, a token that does not increase, an accepted old token',
   model: 'lease-lock',
   functions: ['acquire', 'renew', 'release'],
   mutations: ['acquire', 'renew', 'release'],
@@ -82,15 +82,15 @@ class LockSource implements Source {
   readonly #key: string;
   readonly #lease: Json;
   readonly #random: Random;
-  /** The token that each client holds, as far as it knows. */
+  /** The token that each client believes it holds. */
   readonly #held = new Map<number, number>();
-  /** The client behind each process with an operation under way. */
-  readonly #asking = new Map<number, number>();
-  /** The latest tokens that were given, newest last. */
+  /** The client of each process that has a pending operation. */
+  readonly #clientByProcess = new Map<number, number>();
+  /** The most recently granted tokens, newest last. */
   readonly #given: number[] = [];
   #refused = 0;
 
-  /** @param lease - how long the lock is held at most; null when it does not expire */
+  /** @param lease - the lock's time to live, or null if it does not expire */
   constructor(key: string, lease: Json, random: Random) {
     this.#key = key;
     this.#lease = lease;
@@ -99,7 +99,7 @@ class LockSource implements Source {
 
   next({ client, process }: Asked): Draw {
     if (this.#isLost()) return DONE;
-    this.#asking.set(process, client);
+    this.#clientByProcess.set(process, client);
     const token = this.#held.get(client);
     const draw = this.#random.float();
     if (token !== undefined) {
@@ -113,9 +113,9 @@ class LockSource implements Source {
 
   completed(process: number, invocation: Invocation, completion: Completion): void {
     if (invocation.key !== this.#key) return;
-    const client = this.#asking.get(process);
+    const client = this.#clientByProcess.get(process);
     if (client === undefined) return;
-    this.#asking.delete(process);
+    this.#clientByProcess.delete(process);
     if (completion.type === 'fail') return;
     const isDone = completion.type === 'ok' && completion.applied !== false;
     if (invocation.f === 'acquire') {

@@ -6,14 +6,14 @@ import type { Random } from '../src/lib/prng.ts';
 import { KEYS, onKeys } from './keys.ts';
 import { settingOf } from './settings.ts';
 
-/** How many queues are emptied at the end. Every node is asked for all that may be in them. */
+/** The number of queues that are drained at the end, through every node. */
 const FINAL_QUEUES = 8;
-/** How many elements of one queue each node is asked for, at most. */
+/** The most final dequeues per queue and node. */
 const FINAL_DEQUEUES_MAX = 40;
 
 const ENQUEUE_SHARE: WorkloadSetting = {
   name: 'enqueueShare',
-  what: 'the share of operations that put an element in',
+  what: 'the fraction of operations that are enqueues',
   fallback: 0.5,
   min: 0.1,
   max: 0.9,
@@ -22,13 +22,13 @@ const ENQUEUE_SHARE: WorkloadSetting = {
 const DEQUEUE = (key: string): Invocation => ({ f: 'dequeue', key, value: null });
 
 /**
- * FIFO queues of unique elements. When the answer to a dequeue is lost, nobody knows what it took.
- * It ends as `info`, and may have taken the oldest element at any time.
+ * FIFO queues of unique elements. A dequeue whose response is lost ends as `info` and may have
+ * removed the oldest element at any time.
  */
 export const queue: Workload = {
   name: 'queue',
-  about: 'elements put into FIFO queues and taken out, and what is left in the end',
-  finds: 'elements that are lost, given to two or out of order',
+  about: 'enqueues and dequeues on FIFO queues, which are drained at the end',
+  finds: 'lost, duplicated or reordered elements',
   model: 'queue',
   functions: ['enqueue', 'dequeue'],
   mutations: ['enqueue', 'dequeue'],
@@ -51,7 +51,7 @@ export const queue: Workload = {
         inside.set(key, its);
         return operations(key, { enqueueShare, its, random });
       },
-      // One more than there can be elements, so that the last dequeue finds the queue empty.
+      // Dequeue once more than the possible length, so that the last dequeue finds the queue empty.
       lookAt: (key) => {
         const most = Math.min(inside.get(key)?.most ?? 0, FINAL_DEQUEUES_MAX);
         return Array.from({ length: most + 1 }, () => DEQUEUE(key));
@@ -62,7 +62,10 @@ export const queue: Workload = {
   },
 };
 
-/** @param parts - `its.most`: how many elements the queue may hold; updated here */
+/**
+ * @param queueOptions - `length.most` is the upper bound on the queue's length, which this source
+ *   updates
+ */
 function operations(
   key: string,
   parts: {

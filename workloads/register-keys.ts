@@ -10,7 +10,7 @@ import { defined } from '../src/lib/assert.ts';
 import type { Random } from '../src/lib/prng.ts';
 import { onKeys } from './keys.ts';
 
-/** How many written values of a key are remembered, for a CAS to expect. */
+/** The number of written values per key that are remembered for CAS. */
 const VALUES_REMEMBERED = 8;
 
 export const READ = (key: string): Invocation => ({ f: 'read', key, value: null });
@@ -23,7 +23,7 @@ export function readOf(key: string): readonly Invocation[] {
 export class HandedOut {
   readonly #values: number | undefined;
   readonly #random: Random;
-  /** The latest values, newest last. Nobody knows yet which of them were applied. */
+  /** The most recently drawn values, newest last. They may not have been applied yet. */
   readonly recent: number[] = [];
   #next = 0;
 
@@ -59,9 +59,7 @@ export function registers(
   return onKeys({ keys, options, random, source, lookAt: readOf });
 }
 
-/**
- * What an operation wrote or read: writes and applied CAS write their new value, reads return one.
- */
+/** Returns the value that a write or an applied CAS wrote, or that a read returned. */
 export const registerEffects: NonNullable<Workload['effects']> = (
   { f, value },
   ok,

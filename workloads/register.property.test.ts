@@ -12,7 +12,7 @@ const options: WorkloadOptions = { keyOps: 20, concurrency: 10, values: undefine
 /** Draws the next operation, for one of ten clients. Registers never ask a client to wait. */
 function operationOf(generator: Generator, i: number): Invocation {
   const draw = generator.next({ process: i % 10, client: i % 10, nowNs: i });
-  if (draw.type !== 'invoke') throw new Error(`expected an operation, was told ${draw.type}`);
+  if (draw.type !== 'invoke') throw new Error(`expected an operation, got ${draw.type}`);
   return draw.invocation;
 }
 
@@ -31,18 +31,18 @@ function byKey(operations: readonly Invocation[]): Map<string, Invocation[]> {
   return Map.groupBy(operations, ({ key }) => key ?? '');
 }
 
-/** The values that an operation tries to store. */
+/** Returns the values that an operation tries to store. */
 function stored({ f, value }: Invocation): number[] {
   if (f === 'write') return [Number(value)];
   return f === 'cas' && Array.isArray(value) ? [Number(value[1])] : [];
 }
 
-/** The value that a CAS expects, in a list; empty for other operations. */
+/** Returns the expected value of a CAS as a list, which is empty for other operations. */
 function expected({ f, value }: Invocation): number[] {
   return f === 'cas' && Array.isArray(value) ? [Number(value[0])] : [];
 }
 
-test('a register workload makes the same operations for the same seed and calls', () => {
+test('the register workload generates the same operations for the same seed', () => {
   fc.assert(
     fc.property(fc.string(), (seed) => {
       expect(draw(300, seed)).toEqual(draw(300, seed));
@@ -51,7 +51,7 @@ test('a register workload makes the same operations for the same seed and calls'
   );
 });
 
-test('a register workload still makes the operations recorded for a seed', () => {
+test('the register workload generates the recorded golden operations for a seed', () => {
   const { operations } = draw(7, 'golden');
   expect(operations.map(({ f, key, value }) => `${f} ${key} ${JSON.stringify(value)}`)).toEqual([
     'read k0 null',
@@ -64,7 +64,7 @@ test('a register workload still makes the operations recorded for a seed', () =>
   ]);
 });
 
-test('no register gets more than keyOps operations, and retired ones do not come back', () => {
+test('no register gets more than keyOps operations, and retired registers are not reused', () => {
   fc.assert(
     fc.property(fc.string(), fc.integer({ min: 1, max: 50 }), (seed, keyOps) => {
       const { operations } = draw(1_000, seed, { ...options, keyOps });
@@ -79,7 +79,7 @@ test('no register gets more than keyOps operations, and retired ones do not come
   );
 });
 
-test('stored values are unique for each register, and a CAS expects one that was handed out', () => {
+test('written values are unique per register, and a CAS expects a previously written value', () => {
   fc.assert(
     fc.property(fc.string(), (seed) => {
       for (const some of byKey(draw(1_000, seed).operations).values()) {
@@ -97,12 +97,12 @@ test('stored values are unique for each register, and a CAS expects one that was
   );
 });
 
-test('with a limit on values, every stored value is below it', () => {
+test('with the values option, all written values are below that limit', () => {
   const { operations } = draw(2_000, 'bounded', { ...options, values: 3 });
   expect(new Set(operations.flatMap(stored))).toEqual(new Set([0, 1, 2]));
 });
 
-test('half of the operations read, and most CAS succeed if clients take turns', () => {
+test('half of the register operations are reads, and most CAS operations succeed when run sequentially', () => {
   const { operations } = draw(20_000, 'mix', { ...options, keyOps: 200 });
   const share = (f: string) => operations.filter((one) => one.f === f).length / operations.length;
   expect(share('read')).toBeCloseTo(0.5, 1);
@@ -124,7 +124,7 @@ test('half of the operations read, and most CAS succeed if clients take turns', 
   expect(applied).toBeLessThan(tried);
 });
 
-test('hot registers are replaced often while a cold one lives on', () => {
+test('cold registers live much longer than hot ones', () => {
   const { operations } = draw(5_000, 'weights', { ...options, keyOps: 200 });
   const lives = [...byKey(operations).keys()].map((key) => {
     const at = operations.flatMap((one, i) => (one.key === key ? [i] : []));
@@ -133,7 +133,7 @@ test('hot registers are replaced often while a cold one lives on', () => {
   expect(Math.max(...lives)).toBeGreaterThan(10 * Math.min(...lives));
 });
 
-test('final reads ask for each active register once, and for at most 32', () => {
+test('the final reads cover each active register once, and at most 32 registers', () => {
   fc.assert(
     fc.property(fc.string(), fc.integer({ min: 0, max: 2_000 }), (seed, count) => {
       const { operations, finalReads } = draw(count, seed);
@@ -148,7 +148,7 @@ test('final reads ask for each active register once, and for at most 32', () => 
   );
 });
 
-test('a finished register is reported once and never used again, and few are left unfinished', () => {
+test('a finished register is reported once and never used again, and few stay unfinished', () => {
   fc.assert(
     fc.property(fc.string(), fc.integer({ min: 1, max: 50 }), (seed, keyOps) => {
       const generator = register.generator({ ...options, keyOps }, makeRandom(seed));
@@ -171,7 +171,7 @@ test('a finished register is reported once and never used again, and few are lef
   );
 });
 
-test('writes and applied CAS count as writing their new value, and reads as returning one', () => {
+test('register effects report the value that a write, an applied CAS or a read involved', () => {
   const effect = (f: string, asked: Json, answered: Json, applied?: boolean) =>
     register.effects?.(
       { f, value: asked },
@@ -184,7 +184,7 @@ test('writes and applied CAS count as writing their new value, and reads as retu
 });
 
 describe('settings of the register workload', () => {
-  test('a higher share of reads leaves the ratio of writes to CAS unchanged', () => {
+  test('a higher readShare leaves the ratio of writes to CAS operations unchanged', () => {
     const settings = { readShare: 0.9 };
     const { operations } = draw(20_000, 'reads', { ...options, keyOps: 10_000, settings });
     const share = (f: string) => operations.filter((one) => one.f === f).length / 20_000;
@@ -192,7 +192,7 @@ describe('settings of the register workload', () => {
     expect(share('write') / (1 - share('read'))).toBeCloseTo(0.7, 1);
   });
 
-  test('as many registers are active as requested', () => {
+  test('the keys setting determines the number of active registers', () => {
     for (const keys of [1, 40]) {
       const { operations, finalReads } = draw(200, 'keys', {
         ...options,
@@ -206,8 +206,8 @@ describe('settings of the register workload', () => {
   });
 });
 
-describe('the workload rw-register', () => {
-  test('makes half reads and half writes of unique values, and nothing else', () => {
+describe('the rw-register workload', () => {
+  test('generates only reads and writes of unique values, in equal parts', () => {
     const { operations } = draw(20_000, 'rw', options, rwRegister);
     expect(new Set(operations.map(({ f }) => f))).toEqual(new Set(rwRegister.functions));
     const reads = operations.filter(({ f }) => f === 'read').length;
@@ -218,7 +218,7 @@ describe('the workload rw-register', () => {
     }
   });
 
-  test('declares the model, mutations and effects that fit its operations', () => {
+  test('declares the model, mutations and effects of its operations', () => {
     expect(rwRegister).toMatchObject({ model: 'register', mutations: ['write'] });
     const ok = { type: 'ok', value: 4 } as const;
     expect(rwRegister.effects?.({ f: 'read', value: null }, ok)).toEqual([

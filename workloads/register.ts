@@ -8,9 +8,9 @@ import { KEYS, READ_SHARE } from './keys.ts';
 import { HandedOut, READ, readOf, registerEffects, registers } from './register-keys.ts';
 import { settingOf } from './settings.ts';
 
-/** Share of writes among the operations that change a register. The others are CAS. */
+/** The fraction of mutations that are writes. The rest are CAS operations. */
 const WRITE_SHARE = 0.7;
-/** How often a CAS expects the latest value that was handed out, instead of an older one. */
+/** The probability that a CAS expects the most recently drawn value rather than an older one. */
 const LATEST_SHARE = 0.8;
 
 /** Independent registers with read, write and compare-and-set. */
@@ -18,7 +18,7 @@ export const register: Workload = {
   name: 'register',
   about: 'reads, writes and compare-and-set of single values',
   finds:
-    'stale reads, lost writes, a compare-and-set that takes effect twice or against another value',
+    'stale reads, lost writes, a compare-and-set that applies twice or despite a mismatch',
   model: 'cas-register',
   functions: ['read', 'write', 'cas'],
   mutations: ['write', 'cas'],
@@ -28,7 +28,6 @@ export const register: Workload = {
   generator: registerOperations,
 };
 
-/** Makes the operations of the workload. */
 export function registerOperations(options: WorkloadOptions, random: Random): Generator {
   const readShare = settingOf(options, READ_SHARE);
   return registers({ keys: settingOf(options, KEYS), options, random }, (key) => {
@@ -40,7 +39,7 @@ export function registerOperations(options: WorkloadOptions, random: Random): Ge
         { weight: (1 - readShare) * WRITE_SHARE, source: each(write) },
         {
           weight: (1 - readShare) * (1 - WRITE_SHARE),
-          // Write instead of a first CAS: without a known value it could not succeed.
+          // Before the first write, a CAS has no known value to expect, so write instead.
           source: each(() => (values.recent.length === 0 ? write() : cas(key, values, random))),
         },
       ],
@@ -50,7 +49,7 @@ export function registerOperations(options: WorkloadOptions, random: Random): Ge
 }
 
 function cas(key: string, values: HandedOut, random: Random): Invocation {
-  const latest = defined(values.recent.at(-1), 'a value was handed out');
+  const latest = defined(values.recent.at(-1), 'a value has been drawn');
   const from = random.float() < LATEST_SHARE ? latest : random.pick(values.recent);
   return { f: 'cas', key, value: [from, values.draw()] };
 }

@@ -5,7 +5,7 @@ import { isolationWorkload, RANDOM_ACCESSES } from './isolation.ts';
 export const rwTransactions: Workload = isolationWorkload({
   name: 'rw-transactions',
   about: 'transactions that read and overwrite several registers',
-  finds: 'anomalies of isolation in stores that cannot append, lost updates above all',
+  finds: 'isolation anomalies, mainly lost updates, in stores that cannot append',
   model: 'rw-transactions',
   ...RANDOM_ACCESSES,
 });

@@ -2,11 +2,10 @@ import type { Workload } from '../src/contracts/workload.ts';
 import { growing, GROWING_SETTINGS, growingEffects } from './elements.ts';
 import { readOf } from './register-keys.ts';
 
-/** Sets to which elements are added. */
 export const set: Workload = {
   name: 'set',
-  about: 'additions to sets, and reads of all that is inside',
-  finds: 'elements that are lost or come from nowhere, stale reads',
+  about: 'adds elements to sets and reads each set in full',
+  finds: 'lost or spurious elements, stale reads',
   model: 'set',
   functions: ['read', 'add'],
   mutations: ['add'],

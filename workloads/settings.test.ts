@@ -4,7 +4,7 @@ import { UserError } from '../src/lib/user-error.ts';
 import { resolveWorkloadSettings, workloads } from './index.ts';
 import { register } from './register.ts';
 
-test('a workload setting that is not given has its default', () => {
+test('an omitted workload setting takes its default', () => {
   expect(resolveWorkloadSettings(register, {})).toEqual({ readShare: 0.5, keys: 8 });
   expect(resolveWorkloadSettings(register, { readShare: '0.9' })).toEqual({
     readShare: 0.9,
@@ -12,14 +12,14 @@ test('a workload setting that is not given has its default', () => {
   });
 });
 
-test('an unknown setting or an invalid value is refused, and the error says what is valid', () => {
+test('an unknown workload setting or an invalid value is rejected with GONG-E161', () => {
   const refused = (texts: Record<string, string>): UserError => {
     try {
       resolveWorkloadSettings(register, texts);
     } catch (error) {
       if (error instanceof UserError) return error;
     }
-    throw new Error('it was not refused');
+    throw new Error('the settings were accepted');
   };
   expect(refused({ readShares: '1' })).toMatchObject({ code: 'GONG-E161', kind: 'usage' });
   expect(refused({ readShares: '1' }).message).toContain('readShares');

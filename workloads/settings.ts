@@ -2,11 +2,11 @@ import type { Workload, WorkloadOptions, WorkloadSetting } from '../src/contract
 import { UserError } from '../src/lib/user-error.ts';
 
 /**
- * Reads the settings that a user chose for a workload.
+ * Parses the settings that a user chose for a workload.
  *
- * @param texts - values as written on the command line, by name
- * @returns every setting of the workload, defaults included
- * @throws UserError (`usage`, GONG-E161) for an unknown name or a value outside its bounds
+ * @param texts - the command-line values by setting name
+ * @returns every setting of the workload, including defaults
+ * @throws UserError (`usage`, GONG-E161) for an unknown name or a value out of range
  */
 export function resolveWorkloadSettings(
   workload: Pick<Workload, 'name' | 'settings'>,
@@ -21,9 +21,9 @@ export function resolveWorkloadSettings(
       what: `the workload ${workload.name} has no setting ${unknown}`,
       why:
         settings.length === 0
-          ? 'it has none at all'
-          : `it has ${settings.map(describe).join('; ')}`,
-      fix: 'correct the name, or leave it out',
+          ? 'it has no settings'
+          : `its settings are ${settings.map(describe).join('; ')}`,
+      fix: 'correct the name or remove the setting',
     });
   }
   return Object.fromEntries(
@@ -34,7 +34,7 @@ export function resolveWorkloadSettings(
   );
 }
 
-/** The value of a setting, or its default. */
+/** Returns the value of a setting, or its default. */
 export function settingOf(
   { settings = {} }: WorkloadOptions,
   { name, fallback }: WorkloadSetting,
@@ -49,12 +49,12 @@ function readNumber(workload: string, setting: WorkloadSetting, text: string): n
   throw new UserError({
     kind: 'usage',
     code: 'GONG-E161',
-    what: `workload.${name}=${text} does not fit`,
-    why: `for ${workload} it is ${describe(setting)}`,
-    fix: `for example --set workload.${name}=${setting.fallback}`,
+    what: `invalid value: workload.${name}=${text}`,
+    why: `the ${workload} workload expects ${describe(setting)}`,
+    fix: `pass for example --set workload.${name}=${setting.fallback}`,
   });
 }
 
 function describe({ name, what, min, max, isWhole = false }: WorkloadSetting): string {
-  return `${name}, ${what}: a ${isWhole ? 'whole ' : ''}number from ${min} to ${max}`;
+  return `${name}, ${what}: ${isWhole ? 'an integer' : 'a number'} from ${min} to ${max}`;
 }

@@ -11,23 +11,21 @@ const NEVER = -1;
 const NEVER_EVERY_NS = SECOND;
 
 /**
- * One client counts a register up, and all others read it on every node. The number that a read
- * returns shows how old it is. If reads promise to be linearizable, an old number is a violation.
- * If they promise less, its age is measured, and only a number that the register never held is a
- * violation.
+ * One client increments a register while all others read it from every node, so each value shows
+ * how stale a read is. For linearizable reads, an old value is a violation. For weaker reads, the
+ * staleness is measured, and only a value that was never written is a violation.
  *
- * *One writer.* Each step is a CAS that expects the number before it. So the counter grows by one
- * even after crashes: a late step finds another number and fails. A client that gets no answer or
- * is refused leaves the counting to the next client, on another node, which finds the current
- * number with its first or second step.
+ * *One writer.* Each increment is a CAS on the previous value, so the counter grows by one even
+ * after crashes: a late CAS finds another value and fails. After an error, the next client takes
+ * over on another node and finds the current value within two attempts.
  *
- * *The other clients* now and then try a CAS that must fail. It needs a quorum, as writes do. So it
- * shows that a node is cut off, even if that node still answers stale reads.
+ * *The other clients* occasionally try a CAS that must fail. It needs a quorum, so it reveals that
+ * a node is cut off even if the node still serves stale reads.
  */
 export const staleness: Workload = {
   name: 'staleness',
-  about: 'a number that one client counts up and all others read, on every node',
-  finds: 'stale reads, and how stale: in time and in versions, for each node',
+  about: 'one client increments a counter while all others read it from every node',
+  finds: 'stale reads, and their staleness in time and versions for each node',
   model: 'cas-register',
   laggingModel: 'lagging-register',
   functions: ['read', 'cas'],
@@ -47,9 +45,9 @@ class Counting implements Generator {
   #writer = 0;
   #counters = 1;
   /**
-   * The number of the counter, or the one before it if the last step was applied without an answer.
+   * The counter's value, or the previous one if the last increment was applied without a response.
    */
-  #stands = 0;
+  #value = 0;
   #refused = 0;
 
   constructor(concurrency: number, random: Random) {
@@ -63,7 +61,7 @@ class Counting implements Generator {
 
   next({ client, nowNs }: Asked): Draw {
     const isAlone = this.#concurrency === 1 && this.#random.float() < 0.5;
-    if (client === this.#writer && !isAlone) return invoke(this.#step(this.#stands));
+    if (client === this.#writer && !isAlone) return invoke(this.#step(this.#value));
     const dueNs = this.#dueNs.get(client) ?? nowNs + this.#random.integer(1, NEVER_EVERY_NS);
     const isDue = nowNs >= dueNs;
     this.#dueNs.set(client, isDue ? nowNs + NEVER_EVERY_NS : dueNs);
@@ -82,12 +80,11 @@ class Counting implements Generator {
     }
     const isDone = completion.applied !== false;
     this.#refused = isDone ? 0 : this.#refused + 1;
-    // If the step was refused, an earlier one that crashed had been applied after all.
-    this.#stands++;
+    // If the CAS did not apply, an earlier indeterminate one must have been applied.
+    this.#value++;
     if (this.#refused < 2) return;
-    // The counter has neither of its possible numbers, so the store has lost something. Begin a new
-    // counter.
-    [this.#stands, this.#refused] = [0, 0];
+    // The counter has neither possible value, so the store has lost data. Start a new counter.
+    [this.#value, this.#refused] = [0, 0];
     this.#counters++;
   }
 

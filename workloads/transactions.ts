@@ -4,19 +4,19 @@ import type { WorkloadSetting } from '../src/contracts/workload.ts';
 
 export const GROUP_OPS: WorkloadSetting = {
   name: 'groupOps',
-  what: 'how many transactions a group of keys gets, at most, before a new one takes its place',
+  what: 'the maximum number of transactions per key group before a new group replaces it',
   fallback: 100,
   min: 1,
   max: 100_000,
   isWhole: true,
 };
 
-/** One part of a transaction, such as `["write","a",5]`. */
-export type Part = readonly [word: string, letter: string, value: Json];
+/** One micro-operation of a transaction, such as `["write","a",5]`. */
+export type Part = readonly [kind: string, letter: string, value: Json];
 
 export const READ = (letter: string): Part => ['read', letter, null];
 
-/** @param key - the group of keys; the parts name its keys by letters */
+/** @param key - the name of the key group, whose keys the micro-operations name by letter */
 export function transaction(key: string, parts: readonly Part[]): Invocation {
   return { f: 'txn', key, value: parts };
 }
@@ -25,7 +25,7 @@ export function partsOf(value: Json): readonly Part[] {
   return Array.isArray(value) ? (value as readonly Part[]) : [];
 }
 
-/** The letters that name the keys of a group. */
+/** Returns the letters that name the keys of a group. */
 export function lettersOf(count: number): readonly string[] {
   return Array.from({ length: count }, (_, i) => String.fromCodePoint(97 + i));
 }

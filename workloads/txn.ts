@@ -17,28 +17,29 @@ import { GROUP_OPS, lettersOf, type Part, partsOf, READ, transaction } from './t
 
 const GROUP_KEYS: WorkloadSetting = {
   name: 'groupKeys',
-  what: 'how many keys transactions meet on',
+  what: 'the number of keys per group that transactions share',
   fallback: 3,
   min: 2,
   max: 26,
   isWhole: true,
 };
 
-/** Share of the changing transactions that first compare values. The others always take effect. */
+/**
+ * The fraction of mutating transactions that compare values first. The others always take effect.
+ */
 const CONDITIONAL_SHARE = 0.5;
-/** Share of deletions among the changes to single keys. The others are writes. */
+/** The fraction of single-key changes that are deletes. The others are writes. */
 const DELETE_SHARE = 0.1;
 
 /**
- * Transactions on several keys at once. Any two transactions in a group of keys may conflict, so
- * the whole group is one object of the history. The name of the group is the key of its operations,
- * and letters name the keys inside. Groups are independent of each other, as single keys are in
- * other workloads.
+ * Multi-key transactions. Any two transactions in a key group may conflict, so the entire group is
+ * one object of the history. Operations carry the group's name as their key, and letters name the
+ * keys inside. Groups are independent, like single keys in other workloads.
  */
 export const txn: Workload = {
   name: 'txn',
   about: 'transactions that compare, read and write several keys at once',
-  finds: 'transactions that are seen in part, lost or applied twice, comparisons of an old state',
+  finds: 'partial, lost or duplicated transactions, comparisons against stale state',
   model: 'txn-kv',
   functions: ['txn'],
   mutations: ['txn'],
@@ -86,7 +87,7 @@ function listening(key: string, source: Source, group: Group): Source {
   };
 }
 
-/** Draws the transactions on one group of keys, from what is known of its values. */
+/** Draws the transactions on one key group, based on its last known values. */
 class Group {
   readonly #letters: readonly string[];
   readonly #random: Random;

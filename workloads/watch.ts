@@ -2,15 +2,14 @@ import type { Workload } from '../src/contracts/workload.ts';
 import { growing, GROWING_SETTINGS, growingEffects } from './elements.ts';
 
 /**
- * Lists that clients follow by events, without reading them. A `watch` returns all events from the
- * beginning of the list up to some moment between its call and its answer. These must be exactly
- * the appends up to then: complete, in order and each once, even if the watcher's node was away for
- * a time.
+ * Lists that clients follow only through events. A `watch` returns all events from the start of the
+ * list up to some moment during the operation. They must be exactly the appends up to then, in
+ * order and once each, even if the watcher's node was down for a while.
  */
 export const watch: Workload = {
   name: 'watch',
-  about: 'appends to lists, and watchers who know them by events alone',
-  finds: 'events that are lost, doubled or out of order, watchers that are left behind',
+  about: 'appends to lists that watchers follow through events only',
+  finds: 'lost, duplicated or reordered events, and watchers that fall behind',
   model: 'append-list',
   functions: ['watch', 'append'],
   mutations: ['append'],

@@ -17,7 +17,7 @@ interface Drawn {
   readonly completion: Completion;
 }
 
-/** Lets clients take turns on a correct store. Some of them get no answer. */
+/** Runs clients sequentially against a correct store, losing some responses. */
 function draw(
   workload: Workload,
   parts: {
@@ -38,7 +38,7 @@ function draw(
   const drawn = Array.from({ length: count }, (_, nowNs): Drawn => {
     const client = nowNs % CLIENTS;
     const told = generator.next({ process: client, client, nowNs });
-    if (told.type !== 'invoke') throw new Error(`nobody else is busy, but it says ${told.type}`);
+    if (told.type !== 'invoke') throw new Error(`expected an operation, got ${told.type}`);
     const { invocation } = told;
     const done = objects.perform(workload.model, invocation);
     const isLost = losses.float() < lossRate;
@@ -55,8 +55,8 @@ function byKey(drawn: readonly Drawn[]): readonly (readonly Drawn[])[] {
 
 const BY_KEY = [...workloads.values()].filter(({ isolationBy }) => isolationBy !== 'dependencies');
 
-describe.each(BY_KEY)('$name', (workload) => {
-  test('makes the same operations for the same seed and answers, and uses only functions it declares', () => {
+describe.each(BY_KEY)('the $name workload', (workload) => {
+  test('is deterministic for a seed and uses only the functions that it declares', () => {
     fc.assert(
       fc.property(fc.string(), (seed) => {
         const parts = { seed, count: 300, lossRate: 0.05 };
@@ -71,7 +71,7 @@ describe.each(BY_KEY)('$name', (workload) => {
     );
   });
 
-  test('uses every function often enough to count, and reads what others have written', () => {
+  test('uses each of its functions often and reads values that were written', () => {
     const { drawn } = draw(workload, { seed: 'shares', count: 6_000 });
     for (const f of workload.functions) {
       const count = drawn.filter(({ invocation }) => invocation.f === f).length;
@@ -86,7 +86,7 @@ describe.each(BY_KEY)('$name', (workload) => {
     expect(found).toBeGreaterThanOrEqual(workload.effects === undefined ? 0 : wrote.length / 5);
   });
 
-  test('uses no key more than keyOps times, and reads only keys that are not finished at the end', () => {
+  test('uses no key more than keyOps times, and its final reads skip finished keys', () => {
     const { drawn, generator } = draw(workload, { seed: 'keys', count: 2_000, keyOps: 30 });
     for (const each of workload.hasLastingKeys === true ? [] : byKey(drawn)) {
       expect(each.length).toBeLessThanOrEqual(30);
@@ -104,7 +104,7 @@ describe.each(BY_KEY)('$name', (workload) => {
   });
 });
 
-test('the final operations on a queue take all elements that may be left, and then one more', () => {
+test('the final dequeues drain every possible element of a queue, plus one more', () => {
   fc.assert(
     fc.property(fc.string(), fc.constantFrom(0, 0.1), (seed, lossRate) => {
       const { drawn, generator } = draw(queue, { seed, count: 200, keyOps: 1_000, lossRate });
@@ -123,7 +123,7 @@ test('the final operations on a queue take all elements that may be left, and th
   );
 });
 
-/** The tokens and lease times in the operations on one lock. */
+/** Returns the tokens and lease times in the operations on one lock. */
 function tokensOf(each: readonly Drawn[]) {
   const value = ({ invocation }: Drawn): Json => invocation.value;
   const named = each.filter(({ invocation: { f } }) => f !== 'acquire');
@@ -140,7 +140,7 @@ function timesOf({ invocation: { f, value } }: Drawn): readonly Json[] {
 }
 
 describe('the lock workload', () => {
-  test('makes locks that always or never expire, and uses only tokens that were given', () => {
+  test('keeps the expiry of each lock fixed and uses only granted tokens', () => {
     const { drawn } = draw(lock, { seed: 'locks', count: 5_000, settings: { leaseMs: 700 } });
     const kinds = new Set<Json>();
     for (const each of byKey(drawn)) {
@@ -156,7 +156,7 @@ describe('the lock workload', () => {
     expect(kinds).toEqual(new Set([null, 700]));
   });
 
-  test('tries old tokens, which a correct store refuses', () => {
+  test('tries old tokens, which a correct store rejects', () => {
     const { drawn } = draw(lock, { seed: 'old', count: 5_000 });
     const refused = drawn.filter(
       ({ invocation: { f }, completion }) =>
@@ -165,7 +165,7 @@ describe('the lock workload', () => {
     expect(refused.length).toBeGreaterThan(100);
   });
 
-  test('replaces a lock that does not expire when no client knows its token', () => {
+  test('replaces a non-expiring lock when no client knows its token', () => {
     const settings = { expiringShare: 0, keys: 1 };
     const { drawn } = draw(lock, { seed: 'lost', count: 3_000, settings, lossRate: 0.2 });
     for (const each of byKey(drawn)) {
@@ -180,7 +180,7 @@ describe('the lock workload', () => {
   });
 });
 
-test('transactions change at least two keys at once, and half of them compare values first', () => {
+test('mutating transactions change at least two keys, and half of them compare values first', () => {
   const { drawn } = draw(txn, { seed: 'txn', count: 4_000, settings: { groupKeys: 4 } });
   const parts = drawn.map(({ invocation }) => invocation.value as readonly (readonly Json[])[]);
   const words = parts.map((each) => each.map(([word]) => word));
@@ -192,7 +192,7 @@ test('transactions change at least two keys at once, and half of them compare va
   }
   const conditional = changing.filter((each) => each.includes('if')).length;
   expect(conditional / changing.length).toBeCloseTo(0.5, 1);
-  // Clients take turns, so no value changes between a read and the comparison with it.
+  // Clients run sequentially, so no value changes between a read and its comparison.
   const refused = drawn.filter(
     ({ completion }) => completion.type === 'ok' && completion.applied === false,
   );

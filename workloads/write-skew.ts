@@ -4,7 +4,7 @@ import { settingOf } from './settings.ts';
 
 const PAIRS: WorkloadSetting = {
   name: 'pairs',
-  what: 'how many pairs of keys are active at a time',
+  what: 'the number of key pairs that are active at a time',
   fallback: 4,
   min: 1,
   max: 128,

@@ -4,8 +4,8 @@ import { tellAll } from './listeners.ts';
 import { UnderWay } from './under-way.ts';
 
 /**
- * No more than so many operations of `source` under way at a time: who asks for another is told to wait
- * until one of them has ended, however it ended.
+ * Limits `source` to a number of concurrent operations. Further clients wait until one completes,
+ * with any outcome.
  */
 export function atMost(operations: number, source: Source): Source {
   const underWay = new UnderWay();

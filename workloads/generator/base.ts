@@ -3,7 +3,7 @@ import type { Asked, Draw, Source } from '../../src/contracts/workload.ts';
 import { DONE, invoke } from './draws.ts';
 import { tellAll } from './listeners.ts';
 
-/** Asks `draw` for every operation, without an end. */
+/** Returns an endless source that calls `draw` for each operation. */
 export function each(draw: (asked: Asked) => Invocation): Source {
   return { next: (asked) => invoke(draw(asked)) };
 }
@@ -39,7 +39,7 @@ export function sequence(...sources: readonly Source[]): Source {
   };
 }
 
-/** The first `count` operations. */
+/** Limits `source` to its first `count` operations. */
 export function limit(count: number, source: Source): Source {
   let left = count;
   return {

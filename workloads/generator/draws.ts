@@ -1,19 +1,19 @@
 import type { Invocation } from '../../src/contracts/client.ts';
 import type { Draw } from '../../src/contracts/workload.ts';
 
-/** The draws that are not operations. */
+/** A draw that makes the client wait. */
 type Wait = Extract<Draw, { type: 'wait' }>;
 
 export const DONE: Draw = { type: 'done' };
 
-/** Nothing before an operation completes, whenever that is. */
+/** Makes the client wait until any operation completes. */
 export const WAIT_FOR_COMPLETION: Wait = { type: 'wait', untilNs: Infinity, orCompletion: true };
 
 export function waitUntil(untilNs: number): Wait {
   return { type: 'wait', untilNs, orCompletion: false };
 }
 
-/** Of two reasons to wait: whichever ends first. */
+/** Combines two waits into one that ends with the earlier of them. */
 export function earlier(a: Wait | undefined, b: Wait): Wait {
   if (a === undefined) return b;
   return {

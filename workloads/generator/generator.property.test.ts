@@ -23,7 +23,7 @@ const of = ({ operations }: Trace, f: string): Done[] =>
 const seeds = fc.record({ seed: fc.string(), clients: fc.integer({ min: 1, max: 8 }) });
 const counts = fc.array(fc.integer({ min: 0, max: 12 }), { minLength: 1, maxLength: 5 });
 
-describe('base pieces', () => {
+describe('basic sources', () => {
   test('each operation of a list is drawn once, in order, whoever asks', () => {
     fc.assert(
       fc.property(seeds, fc.integer({ min: 0, max: 40 }), (by, count) => {
@@ -45,7 +45,7 @@ describe('base pieces', () => {
     );
   });
 
-  test('a limit lets through so many, or what there is', () => {
+  test('limit passes at most the given number of operations', () => {
     fc.assert(
       fc.property(seeds, fc.nat({ max: 30 }), fc.nat({ max: 30 }), (by, most, count) => {
         expect(names(drive(limit(most, some('a', count)), by))).toHaveLength(Math.min(most, count));
@@ -55,8 +55,8 @@ describe('base pieces', () => {
   });
 });
 
-describe('so many at a time', () => {
-  test('no more are under way than allowed, and none is lost, whatever becomes of them', () => {
+describe('atMost', () => {
+  test('atMost bounds concurrency and loses no operation, whatever the outcomes', () => {
     fc.assert(
       fc.property(seeds, fc.integer({ min: 1, max: 4 }), fc.nat({ max: 30 }), (by, most, count) => {
         const outcomes = ['ok', 'fail', 'info'] as const;
@@ -175,7 +175,7 @@ describe('timing', () => {
 });
 
 describe('mix', () => {
-  test('shares follow the weights', () => {
+  test('a mix draws from its sources in proportion to their weights', () => {
     fc.assert(
       fc.property(
         fc.string(),
@@ -194,7 +194,7 @@ describe('mix', () => {
     );
   });
 
-  test('everything that its sources have is drawn, and then it is exhausted', () => {
+  test('a mix is exhausted only after it has drawn every operation of its sources', () => {
     fc.assert(
       fc.property(seeds, counts, (by, lengths) => {
         const shares = lengths.map((n, i) => ({ weight: i + 1, source: some(`${i}`, n) }));
@@ -205,7 +205,7 @@ describe('mix', () => {
     );
   });
 
-  test('a source that waits holds up nobody', () => {
+  test('a waiting source does not block the other sources of a mix', () => {
     const shares = [
       { weight: 99, source: stagger(1_000, endless('slow'), makeRandom('a')) },
       { weight: 1, source: endless('fast') },
@@ -275,7 +275,7 @@ describe('key rotation', () => {
   const keysOf = ({ operations }: Trace): string[] =>
     operations.map(({ invocation }) => invocation.key ?? '');
 
-  test('a key ends after keyOps operations or with its source, whichever is first', () => {
+  test('a key is retired after keyOps operations or when its source ends', () => {
     fc.assert(
       fc.property(
         seeds,
@@ -293,7 +293,7 @@ describe('key rotation', () => {
     );
   });
 
-  test('a finished key is told once and never named again; the last ones stay unfinished', () => {
+  test('a finished key is reported once and never used again, and the most recent keys stay unfinished', () => {
     fc.assert(
       fc.property(fc.string(), (seed) => {
         const keys = rotation(seed);
@@ -317,7 +317,7 @@ describe('key rotation', () => {
     );
   });
 
-  test('keys for which there is nothing to do end it', () => {
+  test('a key rotation is exhausted if new keys have no operations', () => {
     const empty = rotation('empty', { perKey: 0 });
     expect(drive(empty, { clients: 2, seed: 'x' })).toEqual({ operations: [], isExhausted: true });
   });
@@ -350,10 +350,10 @@ describe('key rotation', () => {
   });
 });
 
-/** A way to build a source: built anew for every run of it. */
+/** A factory that builds a fresh source for each run. */
 interface Recipe {
   readonly text: string;
-  /** Whether something is cut off, so that not every operation is drawn. */
+  /** Whether a limit may prevent some operations from being drawn. */
   readonly cuts: boolean;
   readonly operations: number;
   readonly build: (clients: number) => Source;
@@ -420,7 +420,7 @@ describe('composition', () => {
     clients: fc.integer({ min: 3, max: 8 }),
   });
 
-  test('whatever is composed ends, and draws everything that nothing cuts off', () => {
+  test('any composition of sources terminates and draws every operation that no limit cuts off', () => {
     fc.assert(
       fc.property(setting, ({ recipe, seed, clients }) => {
         const trace = drive(recipe.build(clients), {
@@ -437,7 +437,7 @@ describe('composition', () => {
     );
   });
 
-  test('the same seed and the same calls give the same answers', () => {
+  test('any composition of sources is deterministic for a seed', () => {
     fc.assert(
       fc.property(setting, ({ recipe, seed, clients }) => {
         const once = () => drive(recipe.build(clients), { clients, seed });

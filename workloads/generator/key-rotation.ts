@@ -6,13 +6,16 @@ import { DONE, earlier } from './draws.ts';
 import { pickWeighted, sum } from './weighted.ts';
 
 export interface KeyRotationOptions {
-  /** One weight per active key: how often it is drawn, compared with the others. */
+  /** The relative probability of each active key. */
   readonly weights: readonly number[];
-  /** Operations per key before a new key takes its place, from 1. */
+  /** The number of operations per key before a new key replaces it. At least 1. */
   readonly keyOps: number;
-  /** How many of the last keys stay unfinished for final reads; no fewer than are active. */
+  /**
+   * The number of recent keys that stay unfinished for final reads. At least the number of active
+   * keys.
+   */
   readonly lastKeysMax: number;
-  /** The operations of one key; all of them name it. */
+  /** Creates the operations of one key. Each must carry that key. */
   readonly source: (key: string) => Source;
 }
 
@@ -23,26 +26,26 @@ interface ActiveKey {
 }
 
 /**
- * Operations on a few keys at a time. Each key gets so many, or what its source has, then a new one
- * takes its place: deciding one register is exponential in the worst case, so histories are kept short
- * per key, not per run.
+ * Generates operations on a few keys at a time, replacing each key after `keyOps` operations or
+ * when its source ends. Checking one register is exponential in the worst case, so per-key
+ * histories must stay short.
  */
 export class KeyRotation implements Source {
   readonly #options: KeyRotationOptions;
   readonly #random: Random;
   readonly #totalWeight: number;
   readonly #slots: ActiveKey[];
-  /** Whether the sources want completions: they are all of one make. */
+  /** Whether the sources need completions. All keys use the same kind of source. */
   readonly #isListening: boolean;
-  /** Keys in the order of their beginnings, the last ones only. */
-  readonly #lately: string[] = [];
+  /** The most recent keys, in creation order. */
+  readonly #recent: string[] = [];
   #finished: string[] = [];
   #keys = 0;
   #isDone = false;
 
   constructor(options: KeyRotationOptions, random: Random) {
     assert(options.keyOps >= 1, 'a key gets at least one operation');
-    assert(options.lastKeysMax >= options.weights.length, 'every active key is one of the last');
+    assert(options.lastKeysMax >= options.weights.length, 'lastKeysMax covers all active keys');
     this.#options = options;
     this.#random = random;
     this.#totalWeight = sum(options.weights);
@@ -69,17 +72,17 @@ export class KeyRotation implements Source {
     for (const { source } of this.#slots) source.completed?.(process, invocation, completion);
   }
 
-  /** Keys whose last value is worth a look at the end: lately retired ones, then the active ones. */
+  /** Returns the keys for final reads: the recently retired ones, then the active ones. */
   lastKeys(): readonly string[] {
     const active = this.#slots.map(({ key }) => key);
-    // A key that is drawn seldom may have begun long ago: active ones count whatever their age.
-    const retired = this.#lately.filter((key) => !active.includes(key));
+    // A cold key may be old but still active, so active keys are always included.
+    const retired = this.#recent.filter((key) => !active.includes(key));
     const room = this.#options.lastKeysMax - active.length;
     return [...retired.slice(Math.max(0, retired.length - room)), ...active];
   }
 
   /**
-   * Keys that neither `next` nor `lastKeys` will name again, each told once.
+   * Returns the keys that neither `next` nor `lastKeys` will use again. Each key is returned once.
    */
   takeFinishedKeys(): readonly string[] {
     const finished = this.#finished;
@@ -94,7 +97,7 @@ export class KeyRotation implements Source {
     if (draw.type === 'done') {
       active = this.#replace(slot);
       draw = active.source.next(asked);
-      // A key for which there is nothing to do at all: new ones would be the same.
+      // If a new key has no operations at all, further keys would have none either.
       if (draw.type === 'done') this.#isDone = true;
     }
     if (draw.type === 'invoke' && --active.operationsLeft <= 0) this.#replace(slot);
@@ -109,18 +112,18 @@ export class KeyRotation implements Source {
     return next;
   }
 
-  /** A key in use, or one that `lastKeys` may still name, is not finished. */
+  /** Marks keys as finished unless they are active or `lastKeys` may still return them. */
   #finishUnused(keys: readonly string[]): void {
     const isUsed = (key: string): boolean =>
-      this.#lately.includes(key) || this.#slots.some((slot) => slot.key === key);
+      this.#recent.includes(key) || this.#slots.some((slot) => slot.key === key);
     this.#finished.push(...keys.filter((key) => !isUsed(key)));
   }
 
   #newKey(): ActiveKey {
     const key = `k${this.#keys++}`;
-    this.#lately.push(key);
-    if (this.#lately.length > this.#options.lastKeysMax) {
-      this.#finishUnused(this.#lately.splice(0, 1));
+    this.#recent.push(key);
+    if (this.#recent.length > this.#options.lastKeysMax) {
+      this.#finishUnused(this.#recent.splice(0, 1));
     }
     const { keyOps, source } = this.#options;
     return { key, source: source(key), operationsLeft: keyOps };

@@ -1,8 +1,8 @@
 import type { Source } from '../../src/contracts/workload.ts';
 
 /**
- * Passes completions on to those sources that want them; without any the combinator does not ask to be
- * told either, so that a workload which needs no completions costs none.
+ * Forwards completions to the sources that need them. If none does, the result has no `completed`
+ * method, so that such a workload pays nothing for completions.
  */
 export function tellAll(sources: readonly Source[]): Pick<Source, 'completed'> {
   const listeners = sources.filter((source) => 'completed' in source);

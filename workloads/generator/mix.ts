@@ -6,19 +6,19 @@ import { tellAll } from './listeners.ts';
 import { pickWeighted, sum } from './weighted.ts';
 
 export interface Share {
-  /** Above 0; of the sum of all that still have something to give. */
+  /** A positive weight, relative to the sum over all sources that are not exhausted. */
   readonly weight: number;
   readonly source: Source;
 }
 
 /**
- * Each operation from one of several sources, drawn by weight. Where the one drawn has to wait another
- * gives the operation; one that is exhausted leaves its share to the rest.
+ * Draws each operation from one of several sources by weight. If the chosen source must wait,
+ * another one is used. An exhausted source's share goes to the rest.
  */
 export function mix(shares: readonly Share[], random: Random): Source {
   assert(
     shares.every(({ weight }) => weight > 0),
-    'a share of a mix has a weight',
+    'every source of a mix has a positive weight',
   );
   const weights = shares.map(({ weight }) => weight);
   const ask = (position: number, asked: Asked): Draw => {

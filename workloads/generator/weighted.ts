@@ -1,10 +1,10 @@
 import type { Random } from '../../src/lib/prng.ts';
 
 /**
- * Draws a position, each with its weight.
+ * Draws an index with a probability proportional to its weight.
  *
- * @param weights - not negative, not all 0
- * @param total - their sum
+ * @param weights - non-negative and not all 0
+ * @param total - the sum of the weights
  */
 export function pickWeighted(weights: readonly number[], total: number, random: Random): number {
   let point = random.float() * total;
@@ -15,7 +15,7 @@ export function pickWeighted(weights: readonly number[], total: number, random: 
     if (point < 0) return i;
     last = i;
   }
-  // Rounding may leave a hair of the total: it belongs to the last that has a weight.
+  // Rounding may leave a tiny remainder, which goes to the last positive weight.
   return last;
 }
 

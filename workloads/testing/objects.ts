@@ -3,7 +3,7 @@ import { Namespace, NAMESPACE_FLAWS } from '../../checker/testing/namespace.ts';
 import type { Invocation } from '../../src/contracts/client.ts';
 import { MILLISECOND, SECOND } from '../../src/lib/duration.ts';
 
-/** The flaws that each workload must find: what a store may do wrong now and then. */
+/** The intermittent store bugs that each workload must detect. */
 export const FLAWS: Readonly<Record<string, readonly string[]>> = {
   register: ['stale-read', 'lost-write', 'cas-of-another-value'],
   'rw-register': ['stale-read', 'lost-write'],
@@ -23,22 +23,22 @@ export const FLAWS: Readonly<Record<string, readonly string[]>> = {
 };
 
 /**
- * With the flaw `forgotten`, a store may lose what was last written longer ago than this, like a
- * new member that knows only recent writes.
+ * With the flaw `forgotten`, a store may lose writes older than this, like a new member that knows
+ * only recent writes.
  */
 const OLD_NS = 8 * SECOND;
 
 export interface ObjectsParts {
   readonly now: () => number;
-  /** Whether the flaw of this name shows this time. */
+  /** Returns whether the named flaw triggers this time. */
   readonly isDue: (flaw: string) => boolean;
 }
 
-/** The result of an operation that took effect, or that found it could not. */
+/** The result of an operation, whether or not it took effect. */
 export interface Done {
   readonly value: Json;
   readonly applied?: boolean;
-  /** Present when the store answered with an error and did nothing. */
+  /** Set if the store returned an error and did nothing. */
   readonly error?: string;
 }
 
@@ -49,12 +49,12 @@ interface Lock {
 }
 
 /**
- * Objects of every model that workloads use. They apply each operation at once and correctly,
- * except for the flaws that are due. They share no code with the models or with the reference
+ * An in-memory store for every model that workloads use. It applies each operation immediately and
+ * correctly unless a flaw triggers. It shares no code with the checker's models or the reference
  * store.
  */
 export class Objects {
-  readonly #parts: ObjectsParts;
+  readonly #options: ObjectsParts;
   readonly #cells = new Map<string, Json>();
   readonly #before = new Map<string, Json>();
   readonly #writtenNs = new Map<string, number>();
@@ -63,10 +63,10 @@ export class Objects {
   readonly #namespaces = new Map<string, Namespace>();
 
   constructor(parts: ObjectsParts) {
-    this.#parts = parts;
+    this.#options = parts;
   }
 
-  /** @param model - a model of the checker */
+  /** @param model - the name of a checker model */
   perform(model: string, invocation: Invocation): Done {
     const { f, key = '', value } = invocation;
     switch (model) {
@@ -77,7 +77,7 @@ export class Objects {
       case 'queue':
         return this.#line(model, f, key, value);
       case 'kubernetes': {
-        const namespace = this.#namespaces.get(key) ?? new Namespace(this.#parts.isDue);
+        const namespace = this.#namespaces.get(key) ?? new Namespace(this.#options.isDue);
         this.#namespaces.set(key, namespace);
         return namespace.call(f, value) ?? { value, error: 'lease not found' };
       }
@@ -91,17 +91,17 @@ export class Objects {
   }
 
   #isDue(flaw: string): boolean {
-    return this.#parts.isDue(flaw);
+    return this.#options.isDue(flaw);
   }
 
   #write(key: string, value: Json): void {
     this.#before.set(key, this.#cells.get(key) ?? null);
-    this.#writtenNs.set(key, this.#parts.now());
+    this.#writtenNs.set(key, this.#options.now());
     if (!this.#isDue('lost-write')) this.#cells.set(key, value);
   }
 
   #read(key: string): Json {
-    const ageNs = this.#parts.now() - (this.#writtenNs.get(key) ?? Infinity);
+    const ageNs = this.#options.now() - (this.#writtenNs.get(key) ?? Infinity);
     if (ageNs > OLD_NS && this.#isDue('forgotten')) this.#cells.delete(key);
     const from = this.#before.has(key) && this.#isDue('stale-read') ? this.#before : this.#cells;
     return from.get(key) ?? null;
@@ -173,7 +173,7 @@ export class Objects {
   }
 
   #lock(f: string, key: string, value: Json): Done {
-    const nowNs = this.#parts.now();
+    const nowNs = this.#options.now();
     const lock = this.#locks.get(key) ?? { token: 0, holder: undefined, untilNs: 0 };
     this.#locks.set(key, lock);
     if (lock.untilNs <= nowNs) lock.holder = undefined;

@@ -76,7 +76,7 @@ export function describe(what: FaultKind, resolved?: ResolvedFault): string {
       const { aim } = fault;
       if (aim.type === 'set') return `members ${aim.voters.join(' ')}`;
       const of = aim.type === 'add' ? '' : ` (${aim.of})`;
-      return `members: ${aim.type} ${aim.count}${of}${fault.isUndone ? ', then undone' : ''}`;
+      return `members: ${aim.type} ${aim.count}${of}${fault.isUndone ? ', and back' : ''}`;
     }
     case 'young-leader':
       return `new leaders crash ${fault.moment} ${fault.call} (${fault.how})`;

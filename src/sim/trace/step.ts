@@ -10,7 +10,7 @@ import type {
 } from '../../raft/core/types.ts';
 import * as say from './words.ts';
 
-/** What a trace remembers of a node's life, to tell what a step changed. */
+/** The state of a node that a trace tracks in order to report what each step changed. */
 export interface Known {
   role: Role;
   term: number;
@@ -18,9 +18,9 @@ export interface Known {
   votedFor: NodeId | undefined;
   commitIndex: number;
   lastIndex: number;
-  /** Newest round that it asked for, as a leader: for reads, or for where logs agree. */
+  /** The latest round that the node started as leader, for reads or for probing logs. */
   round: number;
-  /** Highest index that it acknowledged in this term. */
+  /** The highest index that the node acknowledged in this term. */
   acknowledged: number;
 }
 
@@ -31,14 +31,15 @@ const ROLE_LETTERS: Readonly<Record<Role, string>> = {
   leader: 'L',
 };
 
-/** `L3 12/14`: leads term 3, committed up to 12, its log ends at 14. */
+/**
+ * Formats a node's lane: `L3 12/14` is the leader of term 3 with commit index 12 and last index 14.
+ */
 export function cell({ role, term, commitIndex, lastIndex }: Known): string {
   return `${ROLE_LETTERS[role]}${term} ${commitIndex}/${lastIndex}`;
 }
 
 /**
- * What a step did, in the words of a story: heartbeats and their answers are no part of it. Brings
- * what is known up to date.
+ * Describes the effects of a step, omitting heartbeats and their responses, and updates `known`.
  */
 export function effects(node: NodeId, known: Known, ready: Ready): string[] {
   const told = [
@@ -99,7 +100,7 @@ function logEffects(known: Known, { entries, committed, role, logChange }: Ready
     if (first.index <= known.lastIndex) {
       told.push(`TRUNCATES ${say.range(first.index, known.lastIndex)}`);
     }
-    // What a follower appends stands in the message that it came with.
+    // A follower's entries are already shown in the message that delivered them.
     told.push(`appends ${role === 'leader' ? say.contents(entries) : say.positions(entries)}`);
   }
   if (committed.length > 0) told.push(`commits ${say.positions(committed)}`);
@@ -168,7 +169,7 @@ function clientEffects({ reads, refused, refusedReads, changes, transfers }: Rea
   return [...new Set(told)];
 }
 
-/** Whether a story tells that this came, also where nothing followed from it. */
+/** Returns whether the `story` level shows this input even if it had no effect. */
 export function isTold(input: Input, known: Known): boolean {
   if (input.type !== 'message') return false;
   const { message } = input;
@@ -193,24 +194,29 @@ export function isTold(input: Input, known: Known): boolean {
   }
 }
 
-/** The answer to a request for a vote that is still to be won. */
+/** Returns whether the response belongs to the node's current election. */
 function isAwaited({ preVote }: VoteResponse, { role }: Known): boolean {
   return role === (preVote ? 'pre-candidate' : 'candidate');
 }
 
-/** Whether it explains the step that it is part of: what else came at the same time is left out. */
+/**
+ * Returns whether the input is a cause of the step's effects. Other inputs of the step are omitted.
+ */
 export function explains(input: Input, known: Known, ready: Ready): boolean {
   if (input.type === 'propose') return ready.accepted.length === 0;
   if (input.type !== 'message') return false;
   const { message } = input;
   if (message.type === 'vote-response') return isTold(input, known);
   if (message.type !== 'append-response' || !message.result.success) return true;
-  // Answers that made something committed or confirmed a round; of others there is no end.
+  // Show only the acknowledgements that advanced the commit index or confirmed a read.
   if (ready.reads.length > 0) return true;
   return ready.commitIndex > known.commitIndex && message.result.matchIndex > known.commitIndex;
 }
 
-/** `append t3 prev 4@3 [5@3 noop] commit 4 to n2 n3`: what a step sends, equal messages together. */
+/**
+ * Describes the messages that a step sends, grouping equal ones: `>n2 n3 append t3 prev 4@3 [5@3
+ * noop] commit 4`.
+ */
 export function sent(envelopes: readonly Envelope[]): string[] {
   const groups = new Map<string, NodeId[]>();
   for (const { to, message } of envelopes) {
@@ -222,7 +228,7 @@ export function sent(envelopes: readonly Envelope[]): string[] {
   return [...groups].map(([text, to]) => `>${to.join(' ')} ${text}`);
 }
 
-/** The entries of several writes as one list; a later one replaces what it overlaps. */
+/** Merges the entries of several writes. Later entries replace earlier ones at the same index. */
 export function written(lists: readonly (readonly Entry[])[]): readonly Entry[] {
   const all: Entry[] = [];
   for (const entries of lists) {

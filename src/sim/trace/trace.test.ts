@@ -8,12 +8,14 @@ import { Simulation } from '../simulation.ts';
 import { Trace, type TraceLevel } from './trace.ts';
 import { PLAIN_PROFILE } from '../testing/plain-profile.ts';
 
-/** An election, a write and a read, the crash of the leader, another write, the old leader's return. */
+/**
+ * Traces an election, a write, a read, a leader crash, another write and the old leader's restart.
+ */
 async function story(level: TraceLevel, size: number): Promise<string[]> {
   return (await played(level, size)).lines;
 }
 
-/** @param level - undefined for a run that nobody looks at */
+/** @param level - undefined runs without a trace */
 async function played(
   level: TraceLevel | undefined,
   size: number,
@@ -42,7 +44,7 @@ async function played(
     const leader = await untilLed();
     const others = cluster.nodes.filter((node) => node !== leader);
     const [first] = others;
-    if (first === undefined) throw new Error('there are several nodes');
+    if (first === undefined) throw new Error('the cluster has a follower');
     const client = cluster.connect(first);
     await client.invoke({ f: 'write', key: 'k', value: 1 }, SECOND);
     await client.invoke({ f: 'read', key: 'k', value: null }, SECOND);
@@ -59,7 +61,7 @@ async function played(
 }
 
 test.each(['story', 'full'] as const)(
-  'an election, a write, a read and a crash: %s',
+  'the %s trace of an election, a write, a read and a crash matches its golden file',
   async (level) => {
     const lines = await story(level, 3);
     await expect(`${lines.join('\n')}\n`).toMatchFileSnapshot(
@@ -68,25 +70,25 @@ test.each(['story', 'full'] as const)(
   },
 );
 
-test('the same run gives the same bytes, and is the same run when nobody looks', async () => {
+test('a trace is deterministic, and tracing does not change the run', async () => {
   const [one, two] = [await played('full', 5), await played('full', 5)];
   expect(two.lines).toEqual(one.lines);
   const { events, endNs } = await played(undefined, 5);
   expect({ events, endNs }).toEqual({ events: one.events, endNs: one.endNs });
 });
 
-test('the first line names the format, its version, the level and the nodes', async () => {
+test('the first trace line names the format, version, level and nodes', async () => {
   const [first] = await story('full', 5);
   expect(first).toBe('gong-trace 1 full n1 n2 n3 n4 n5');
 });
 
-test('five nodes fit 160 columns of ASCII, and no line ends in spaces', async () => {
+test('a trace of five nodes fits 160 ASCII columns and has no trailing spaces', async () => {
   for (const level of ['story', 'full'] as const) {
     for (const line of await story(level, 5)) expect(line).toMatch(/^[\u0020-\u007E]{0,159}\S$/);
   }
 });
 
-test('a violation is the last line, with the name of the invariant and its section', () => {
+test('a trace ends with the violated invariant and its source', () => {
   const lines: string[] = [];
   const trace = new Trace({
     nodes: [nodeId('n1'), nodeId('n2')],
@@ -106,7 +108,7 @@ test('a violation is the last line, with the name of the invariant and its secti
   );
 });
 
-test('what is happening now is written now: nothing waits for the end', async () => {
+test('each trace line is written at the simulated time of its event', async () => {
   const sim = new Simulation('1');
   const times: { readonly saidNs: number; readonly line: string }[] = [];
   const sink = (line: string): void => {

@@ -12,12 +12,14 @@ import { cell, effects, explains, isTold, type Known, sent, written } from './st
 import * as say from './words.ts';
 import type { Violation } from '../violation.ts';
 
-/** Grows with every change of what a line looks like or means. */
+/**
+ * The version of the trace format. Increment it whenever the layout or meaning of a line changes.
+ */
 export const TRACE_VERSION = 1;
 
 /**
- * `full` has every step, message, write and sync. `story` leaves out what only goes on as it should:
- * heartbeats and their answers, writes on their way to the disk.
+ * `full` shows every step, message, write and sync. `story` omits routine events: heartbeats, their
+ * responses and unsynced writes.
  */
 export const TRACE_LEVELS = ['story', 'full'] as const;
 export type TraceLevel = (typeof TRACE_LEVELS)[number];
@@ -25,13 +27,15 @@ export type TraceLevel = (typeof TRACE_LEVELS)[number];
 export interface TraceOptions {
   readonly nodes: readonly NodeId[];
   readonly level: TraceLevel;
-  /** Nanoseconds of simulated time. */
+  /** Returns the simulated time in nanoseconds. */
   readonly now: () => number;
-  /** Takes a line without its end. */
+  /** Receives each line, without a line terminator. */
   readonly sink: (line: string) => void;
 }
 
-/** What happens all the time, or shows in what follows: no part of a story. */
+/**
+ * The events that the `story` level omits, because they are frequent or evident from their effects.
+ */
 const HUSHED: ReadonlySet<string> = new Set([
   'connection-made',
   'connection-half-open',
@@ -46,7 +50,7 @@ const HUSHED: ReadonlySet<string> = new Set([
   'torn-whole',
 ]);
 
-/** Of heartbeats and acknowledgements there are always more. */
+/** Returns whether the message is a heartbeat or an append response. */
 function isRoutine(message: Uint8Array | undefined): boolean {
   if (message === undefined) return false;
   const { type, ...rest } = decodePeerMessage(message);
@@ -57,7 +61,7 @@ function isRoutine(message: Uint8Array | undefined): boolean {
     : raft.type === 'append-response';
 }
 
-/** Records that stand in a file and are not on the disk yet. */
+/** Records that were written to a file but are not durable yet. */
 interface Unsynced {
   readonly file: string;
   readonly end: number;
@@ -67,13 +71,13 @@ interface Unsynced {
 interface Lane {
   known: Known;
   unsynced: Unsynced[];
-  /** Requests that are not answered, by number: whether it is a read. */
+  /** Whether each pending request is a read, by request id. */
   readonly isRead: Map<number, boolean>;
 }
 
 /**
- * Writes what happens in a simulated cluster, line by line, for a person and for a golden file: the
- * same run gives the same bytes. The format stands in docs/simulator-traces.md.
+ * Writes the events of a simulated cluster as lines of text. The same run always gives the same
+ * bytes. docs/simulator-traces.md describes the format.
  */
 export class Trace implements SimObserver {
   readonly #options: TraceOptions;
@@ -199,7 +203,7 @@ export class Trace implements SimObserver {
     this.#write(node, [details.length === 0 ? `* ${said}` : `* ${said}:`, ...listed(details)]);
   }
 
-  /** The last line. */
+  /** Writes the last line of the trace. */
   ended(violation: Violation | undefined): void {
     if (violation === undefined) return this.#write(undefined, ['END']);
     const { invariant, section, sentence } = violation;
@@ -219,7 +223,7 @@ export class Trace implements SimObserver {
   }
 }
 
-/** What records say, in one list: `t3 vote n1`, `5..7@3`. */
+/** Summarizes WAL records, for example as `t3 vote n1` and `5..7@3`. */
 function summary(records: readonly WalRecords[]): string[] {
   let hard: HardState | undefined;
   for (const { hardState } of records) hard = hardState ?? hard;
@@ -232,7 +236,7 @@ function summary(records: readonly WalRecords[]): string[] {
   ];
 }
 
-/** `a; b (3 times); c` in parts that stay together. */
+/** Formats items as `a; b (3 times); c`, in parts that are not wrapped. */
 function listed(items: readonly string[]): string[] {
   const counts = new Map<string, number>();
   for (const item of items) counts.set(item, (counts.get(item) ?? 0) + 1);

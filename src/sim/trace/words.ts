@@ -19,20 +19,20 @@ import { decodeStamped } from '../../raft/kv/stamped-command.ts';
 import type { SnapshotEvent } from '../../raft/driver/ports.ts';
 import type { Stop } from '../observer.ts';
 
-/** Entries that are listed one by one, with what they say. */
+/** The most entries that are listed with their content. */
 const LISTED_MAX = 3;
 
-/** `12@4`: index 12, of term 4. */
+/** Formats index 12 of term 4 as `12@4`. */
 export function position({ index, term }: LogPosition): string {
   return `${index}@${term}`;
 }
 
-/** `5..7`, or `5` alone. */
+/** Formats an index range as `5..7`, or `5` for a single index. */
 export function range(from: number, to: number): string {
   return from === to ? `${from}` : `${from}..${to}`;
 }
 
-/** `5..7@3`; entries of several terms by term: `5@2 6..7@3`. */
+/** Formats entry positions, grouped by term: `5@2 6..7@3`. */
 export function positions(entries: readonly Entry[]): string {
   const runs: { from: number; to: number; term: number }[] = [];
   for (const { index, term } of entries) {
@@ -43,7 +43,7 @@ export function positions(entries: readonly Entry[]): string {
   return runs.map((run) => `${range(run.from, run.to)}@${run.term}`).join(' ');
 }
 
-/** `5@3 put r0=1, 6@3 noop`: entries with what they say; many of them by their positions only. */
+/** Formats entries as `5@3 put r0=1, 6@3 noop`, or only their positions if there are many. */
 export function contents(entries: readonly Entry[]): string {
   if (entries.length > LISTED_MAX) return positions(entries);
   return entries.map((entry) => `${position(entry)} ${content(entry)}`).join(', ');
@@ -62,7 +62,10 @@ function content({ kind, data, client }: Entry): string {
   }
 }
 
-/** `n1 n2 n3`; while joint `n1 n2 n3 -> n3 n4 n5`; learners behind a plus. */
+/**
+ * Formats a configuration as `n1 n2 n3`, or `n1 n2 n3 -> n3 n4 n5` while joint. Learners follow a
+ * `+`.
+ */
 export function configuration({ voters, outgoing, learners }: Configuration): string {
   const old = outgoing.length === 0 ? '' : `${outgoing.join(' ')} -> `;
   const learning = learners.length === 0 ? '' : ` + ${learners.join(' ')}`;
@@ -105,7 +108,7 @@ export function command(what: Command): string {
   }
 }
 
-/** `s7/3 `: number 3 of session 7. */
+/** Formats sequence number 3 of session 7 as `s7/3 `. */
 function ofSession(session: Entry['client']): string {
   return session === undefined ? '' : `s${session.id}/${session.sequence} `;
 }
@@ -192,12 +195,12 @@ export function message(what: Message): string {
   }
 }
 
-/** The end of its name: enough to find the answer. */
+/** Formats the last digits of a read index request id, which suffice to find the response. */
 function question({ ask }: { readonly ask: number }): string {
   return `#${ask % 10_000}`;
 }
 
-/** That a leader answers a follower's question. */
+/** Describes a leader's response to a read index request. */
 export function readIndexFor(to: NodeId, { readIndex, lease }: ReadIndexResponse): string {
   if (readIndex === undefined) return `refuses ${to} a read index`;
   return `lets ${to} read at ${readIndex}${lease ? ' by its lease' : ''}`;
@@ -215,7 +218,7 @@ export function transferEnd(end: TransferEnd): string {
   }
 }
 
-/** What went over a connection. */
+/** Describes an encoded peer message. */
 export function peerMessage(bytes: Uint8Array): string {
   const what = decodePeerMessage(bytes);
   switch (what.type) {
@@ -234,7 +237,7 @@ export function peerMessage(bytes: Uint8Array): string {
   }
 }
 
-/** What a node was given; the ids of proposals and reads mean nothing to a reader. */
+/** Describes an input of the Raft core, omitting the ids of proposals and reads. */
 export function input(what: Input): string {
   switch (what.type) {
     case 'tick':
@@ -297,19 +300,17 @@ export function stop(what: Stop): string {
     case 'power-failure':
       return 'LOSES POWER';
     case 'failed':
-      return `STOPS: ${words(what.error)}`;
+      return `STOPS: ${errorMessage(what.error)}`;
     case 'refused':
-      return `REFUSES TO START: ${words(what.error)}`;
+      return `REFUSES TO START: ${errorMessage(what.error)}`;
     default:
       return assertNever(what);
   }
 }
 
-function words(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}
 
-/** `n1 n2`, in the given order, each once. */
+
+/** Formats distinct node names as `n1 n2`, in the given order. */
 export function names(nodes: readonly NodeId[]): string {
   return [...new Set(nodes)].join(' ');
 }

@@ -3,7 +3,7 @@ import type { Asked, Draw, Source } from '../../../src/contracts/workload.ts';
 import { assert, assertNever } from '../../../src/lib/assert.ts';
 import { makeRandom, type Random } from '../../../src/lib/prng.ts';
 
-/** One operation that clients did. */
+/** A completed operation. */
 export interface Done {
   readonly client: number;
   readonly process: number;
@@ -16,15 +16,15 @@ export interface Done {
 export interface Drive {
   readonly clients: number;
   readonly seed: string;
-  /** Operations drawn at most: for sources without an end. */
+  /** The limit on drawn operations, for endless sources. */
   readonly max?: number;
   readonly outcome?: (invocation: Invocation, random: Random) => Completion['type'];
 }
 
 export interface Trace {
-  /** In the order in which they began. */
+  /** The operations in invocation order. */
   readonly operations: readonly Done[];
-  /** Whether the source said that there is no more. */
+  /** Whether the source reported that it is exhausted. */
   readonly isExhausted: boolean;
 }
 
@@ -35,7 +35,7 @@ type State =
 
 const FREE: State = { type: 'free' };
 
-/** What clients whose operations take 1 to 20 ns make of a source, in a time of their own. */
+/** Runs a source in simulated time with clients whose operations take 1 to 20 ns. */
 export function drive(source: Source, options: Drive): Trace {
   return new Driving(source, options).run();
 }
@@ -61,7 +61,7 @@ class Driving {
     const { max = 10_000 } = this.#options;
     for (let silent = 0; this.#operations.length < max;) {
       const before = this.#operations.length;
-      if (this.#askAll() === 'done') return { operations: this.#operations, isExhausted: true };
+      if (this.#pollClients() === 'done') return { operations: this.#operations, isExhausted: true };
       const nextNs = Math.min(...this.#states.map(wakesNs));
       if (nextNs < Infinity) {
         this.#nowNs = nextNs;
@@ -69,17 +69,17 @@ class Driving {
         silent = 0;
         continue;
       }
-      // What one was told may have changed what another is told: ask again, but not for ever.
+      // One client's draw may unblock another client, so poll again, but only a few times.
       silent = this.#operations.length > before ? 0 : silent + 1;
-      assert(silent < 4, 'every client waits, and nothing is under way');
+      assert(silent < 4, 'deadlock: every client waits and no operation is pending');
       for (const client of this.#states.keys()) this.#states[client] = FREE;
     }
     return { operations: this.#operations, isExhausted: false };
   }
 
-  #askAll(): 'done' | 'asked' {
+  #pollClients(): 'done' | 'polled' {
     for (const [client, state] of this.#states.entries()) {
-      // Whoever waits may ask early: it must change nothing.
+      // A waiting client may poll early, which must have no effect.
       const isEarly = state.type === 'waiting' && this.#random.float() < 0.3;
       if (state.type !== 'free' && !isEarly) continue;
       const asked = { process: this.#processes[client] ?? -1, client, nowNs: this.#nowNs };
@@ -87,13 +87,13 @@ class Driving {
       if (draw.type === 'done') return 'done';
       this.#states[client] = this.#stateAfter(draw, asked);
     }
-    return 'asked';
+    return 'polled';
   }
 
   #stateAfter(draw: Exclude<Draw, { type: 'done' }>, { process, client, nowNs }: Asked): State {
     if (draw.type === 'wait') {
-      assert(draw.untilNs > nowNs, 'a wait ends later than now');
-      assert(draw.untilNs < Infinity || draw.orCompletion, 'a wait may end');
+      assert(draw.untilNs > nowNs, 'a wait ends in the future');
+      assert(draw.untilNs < Infinity || draw.orCompletion, 'a wait can end');
       return { ...draw, type: 'waiting' };
     }
     const { outcome = () => 'ok' as const } = this.#options;
