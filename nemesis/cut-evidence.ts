@@ -31,7 +31,9 @@ export const cutOffSide: Evidence = {
     const { fail, info, leaked = 0, delayed = 0 } = fault.victimOperations;
     if (leaked > 0) {
       return (
-        'no operation to cross the cut, but the cut leaked: nodes on the other side served ' + `${leaked} before the heal: see links in cluster.jsonl, and check whether the nodes ` + 'bypass their links'
+        'no operation to cross the cut, but the cut leaked: nodes on the other side served ' +
+        `${leaked} before the heal: see links in cluster.jsonl, and check whether the nodes ` +
+        'bypass their links'
       );
     }
     const missing = missingHold(fault, context, true);
@@ -68,7 +70,8 @@ function missingHold(
   if (links === undefined) return undefined;
   if (links.forwardedBytes > 0) {
     return (
-      `nothing to cross the cut links, but the cut leaked: ${links.forwardedBytes} bytes ` + `crossed ${links.leaked.join(', ')}: the cluster failed to cut these links`
+      `nothing to cross the cut links, but the cut leaked: ${links.forwardedBytes} bytes ` +
+      `crossed ${links.leaked.join(', ')}: the cluster failed to cut these links`
     );
   }
   const { heldFromVictimsBytes: from, heldToVictimsBytes: to, heldBytes = from + to } = links;
@@ -80,7 +83,8 @@ function missingHold(
   if (healedNs - startedNs < ELECTION_TIMEOUTS_HELD * electionTimeoutNsMax) return undefined;
   if (!isBothWays || (from > 0 && to > 0)) return undefined;
   return (
-    `traffic from both sides of the cut, but the links held ${from} bytes from the victims ` + `and ${to} to them: ${otherWay}`
+    `traffic from both sides of the cut, but the links held ${from} bytes from the victims ` +
+    `and ${to} to them: ${otherWay}`
   );
 }
 

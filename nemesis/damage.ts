@@ -33,7 +33,9 @@ const damageMet: Evidence = {
         const isFree = word !== `${fault.kind}:${fault.shape}`;
         if (look.done === look.wanted || isFree) return undefined;
         return (
-          `${look.wanted} damage on ${node}, but no such file existed yet, so ${look.done} ` + 'was used; run longer, or make the store write such files sooner (raft: --set ' + 'raft.snapshotThreshold=500)'
+          `${look.wanted} damage on ${node}, but no such file existed yet, so ${look.done} ` +
+          'was used; run longer, or make the store write such files sooner (raft: --set ' +
+          'raft.snapshotThreshold=500)'
         );
       },
       SEE_DISKS,

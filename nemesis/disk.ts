@@ -22,9 +22,7 @@ const diskRefused: Evidence = {
   name: 'disk-refused',
   missing: (fault) =>
     ofWrites(fault, (node, { error }) =>
-      error === null
-        ? `writes to the disk of ${node} to fail, but they succeeded`
-        : undefined,
+      error === null ? `writes to the disk of ${node} to fail, but they succeeded` : undefined,
     ),
   isShown: () => true,
   seen: seenOfWrites,
@@ -68,7 +66,8 @@ function ofWrites(
       const writes = looksAt(fault, 'write', node);
       const inForce = writes.find(({ isHealed }) => !isHealed);
       const healed = writes.findLast(({ isHealed }) => isHealed);
-      if (inForce === undefined) return `a test write to the disk of ${node}, but none was attempted`;
+      if (inForce === undefined)
+        return `a test write to the disk of ${node}, but none was attempted`;
       const found = missing(node, inForce, healed?.error === null);
       if (found !== undefined) return found;
       if (healed === undefined) {

@@ -12,7 +12,8 @@ export const election: Evidence = {
   isElection: true,
   missing: (fault) =>
     fault.election === null
-      ? 'another node to be elected in a higher term before the heal, but none was: see the ' + 'node statuses in cluster.jsonl, and use a longer --nemesis-interval'
+      ? 'another node to be elected in a higher term before the heal, but none was: see the ' +
+        'node statuses in cluster.jsonl, and use a longer --nemesis-interval'
       : undefined,
   isShown: () => true,
 };
@@ -44,7 +45,8 @@ export function notFelt(what: string, { victimOperations, victims }: InjectedFau
   const expected = `an operation on the victims to ${what}`;
   return ok === 0
     ? `${expected}, but none was sent: use more clients (--concurrency) than nodes`
-    : `${expected}, but all ${ok} succeeded although ${victims.join(', ')} should have been ` + 'unavailable: the fault had no effect, see the node logs';
+    : `${expected}, but all ${ok} succeeded although ${victims.join(', ')} should have been ` +
+        'unavailable: the fault had no effect, see the node logs';
 }
 
 /**

@@ -14,7 +14,8 @@ const hookOutput: Evidence = {
     );
     return wanting.length === 0
       ? undefined
-      : `the script to exit with 0 for ${wanting.join(' and for ')}, but it did not: see its ` + 'output under hook in cluster.jsonl, and make it exit with 0 on success';
+      : `the script to exit with 0 for ${wanting.join(' and for ')}, but it did not: see its ` +
+          'output under hook in cluster.jsonl, and make it exit with 0 on success';
   },
   isShown: () => true,
   seen: ({ hook = [] }) =>

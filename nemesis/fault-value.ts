@@ -166,7 +166,8 @@ export function requireKnown(
 function linksBetween(groups: FaultValue): readonly Link[] | string {
   const lists = isList(groups) ? groups.map(namesIn) : [];
   const named = lists.filter((list) => list !== undefined);
-  if (named.length === 0 || named.length < lists.length) return '"groups" must contain lists of nodes';
+  if (named.length === 0 || named.length < lists.length)
+    return '"groups" must contain lists of nodes';
   const twice = named.flat().find((node, i, all) => all.indexOf(node) !== i);
   if (twice !== undefined) return `${twice} is listed twice`;
   const links = linksAcross(named);

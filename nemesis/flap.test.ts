@@ -38,12 +38,15 @@ function scene(cutsMax = Infinity) {
 test.for([
   { ms: 320, ended: 'while the links are cut' },
   { ms: 280, ended: 'while they are open' },
-])('flapping links alternate between cut and healed, and stay healed when the fault ends $ended', async ({ ms }) => {
-  const { seen, inForce } = scene();
-  await inForce(ms);
-  const turns = ['0 cut 4', '100 heal', '150 cut 4', '250 heal'];
-  expect(seen).toEqual(ms < 300 ? turns : [...turns, '300 cut 4', '320 heal']);
-});
+])(
+  'flapping links alternate between cut and healed, and stay healed when the fault ends $ended',
+  async ({ ms }) => {
+    const { seen, inForce } = scene();
+    await inForce(ms);
+    const turns = ['0 cut 4', '100 heal', '150 cut 4', '250 heal'];
+    expect(seen).toEqual(ms < 300 ? turns : [...turns, '300 cut 4', '320 heal']);
+  },
+);
 
 test('the heal of a flap fault throws if a repeated cut failed', async () => {
   await expect(scene(1).inForce(500)).rejects.toThrow('out of reach');

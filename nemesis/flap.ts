@@ -22,12 +22,14 @@ const linksFlapped: Evidence = {
     const { heldBytes = 0, forwardedBytes = 0 } = links ?? {};
     if (heldBytes === 0) {
       return (
-        'traffic to be held while the links were cut, but there was none: the nodes bypass ' + 'their links or send nothing to each other: see their logs'
+        'traffic to be held while the links were cut, but there was none: the nodes bypass ' +
+        'their links or send nothing to each other: see their logs'
       );
     }
     return forwardedBytes > 0
       ? undefined
-      : 'traffic to cross the links between two cuts, but there was none: use a longer ' + '--nemesis-interval, and check in the node logs whether the nodes reconnect';
+      : 'traffic to cross the links between two cuts, but there was none: use a longer ' +
+          '--nemesis-interval, and check in the node logs whether the nodes reconnect';
   },
   seen: ({ links }) =>
     links === undefined

@@ -95,19 +95,22 @@ test.for([
 test.for([
   { nemesis: kill, state: 'down' },
   { nemesis: pause, state: 'paused' },
-])('victims stay $state until the fault is disposed or healAll is called', async ({ nemesis, state }) => {
-  const { states, cluster } = recordingProcesses();
-  const fault = faultWith({ nodes: ['n1', 'n2'] }, [n1, n2]);
-  {
-    await using injected = new AsyncDisposableStack();
-    injected.use(await nemesis.inject(cluster, fault, 'one', systemClock()));
-    expect(states()).toEqual([state, state, 'runs']);
-  }
-  expect(states()).toEqual(['runs', 'runs', 'runs']);
-  await nemesis.inject(cluster, fault, 'one', systemClock());
-  await nemesis.healAll(cluster);
-  expect(states()).toEqual(['runs', 'runs', 'runs']);
-});
+])(
+  'victims stay $state until the fault is disposed or healAll is called',
+  async ({ nemesis, state }) => {
+    const { states, cluster } = recordingProcesses();
+    const fault = faultWith({ nodes: ['n1', 'n2'] }, [n1, n2]);
+    {
+      await using injected = new AsyncDisposableStack();
+      injected.use(await nemesis.inject(cluster, fault, 'one', systemClock()));
+      expect(states()).toEqual([state, state, 'runs']);
+    }
+    expect(states()).toEqual(['runs', 'runs', 'runs']);
+    await nemesis.inject(cluster, fault, 'one', systemClock());
+    await nemesis.healAll(cluster);
+    expect(states()).toEqual(['runs', 'runs', 'runs']);
+  },
+);
 
 test.for([{ nemesis: kill }, { nemesis: pause }])(
   '$nemesis.kind restores the other victims and throws if one victim cannot be stopped',

@@ -35,9 +35,12 @@ const membersChanged: Evidence = {
     const { before, asked, after, joined, committed } = members;
     if (after === null || !areSame(after, asked)) {
       const now =
-        after === null ? 'no leader reported a stable configuration' : `the voters were ${after.join(', ')}`;
+        after === null
+          ? 'no leader reported a stable configuration'
+          : `the voters were ${after.join(', ')}`;
       return (
-        `the voters to stay ${asked.join(', ')} during the fault, but at its end ${now}: the ` + `change was acknowledged but not applied, or another change followed; ${SEE_NODES}`
+        `the voters to stay ${asked.join(', ')} during the fault, but at its end ${now}: the ` +
+        `change was acknowledged but not applied, or another change followed; ${SEE_NODES}`
       );
     }
     // A replayed schedule may request the configuration that is already in effect.
@@ -51,7 +54,9 @@ const membersChanged: Evidence = {
     if (behind.length === 0) return undefined;
     const states = behind.map(({ node, lastApplied }) => `${node} had applied ${lastApplied}`);
     return (
-      `the added nodes to apply index ${committed}, which was committed when the change ` + `completed, but ${states.join(', ')}: ${MORE_TIME}, and check in their logs whether ` + 'they receive entries'
+      `the added nodes to apply index ${committed}, which was committed when the change ` +
+      `completed, but ${states.join(', ')}: ${MORE_TIME}, and check in their logs whether ` +
+      'they receive entries'
     );
   },
   seen: ({ requests = [] }) => requests.map((request) => seenOf(request, 'vote', 'voted')),
@@ -108,8 +113,7 @@ const SHAPES: readonly NemesisShape[] = [
   },
   {
     shape: 'several',
-    about:
-      'replaces two voters at once, or removes a minority and then adds all nodes',
+    about: 'replaces two voters at once, or removes a minority and then adds all nodes',
     hitsLeader: false,
     nodesMin: 2,
     sparesMin: 2,

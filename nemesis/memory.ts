@@ -65,8 +65,7 @@ const memoryShort: Evidence = {
 export const memory: Nemesis = {
   kind: 'memory',
   requires: 'resources',
-  about:
-    'limits nodes to 0.5 to 1 MiB above their current memory use, which may OOM-kill them',
+  about: 'limits nodes to 0.5 to 1 MiB above their current memory use, which may OOM-kill them',
   band: { label: 'memory', light: '#86198f', dark: '#f0abfc' },
   shapes: nodeShapes({
     evidence: [memoryShort],

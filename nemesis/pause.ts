@@ -18,7 +18,8 @@ const stopped: Evidence = {
     const { fail, info, delayed = 0, answered = 0 } = fault.victimOperations;
     if (answered > 0) {
       return (
-        `no response from the victims before the heal, but there were ${answered}: the paused ` + 'processes are not the ones that serve requests, see pid in cluster.jsonl'
+        `no response from the victims before the heal, but there were ${answered}: the paused ` +
+        'processes are not the ones that serve requests, see pid in cluster.jsonl'
       );
     }
     return fail + info + delayed > 0 || haveNoClients(fault)

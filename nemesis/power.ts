@@ -24,7 +24,8 @@ const unsyncedLost: Evidence = {
         }
         if (!look.hasSynced) {
           return (
-            `the disk of ${node} to keep synced data, but it did not: the disk is at fault, ` + 'so the data loss is not a bug in the store'
+            `the disk of ${node} to keep synced data, but it did not: the disk is at fault, ` +
+            'so the data loss is not a bug in the store'
           );
         }
         return look.hasUnsynced

@@ -18,12 +18,14 @@ const connectionsReset: Evidence = {
     const { resets = 0, connections = 0 } = links ?? {};
     if (resets === 0) {
       return (
-        'connections between nodes to be reset, but there were none: the nodes bypass their ' + 'links or were not connected: see their logs'
+        'connections between nodes to be reset, but there were none: the nodes bypass their ' +
+        'links or were not connected: see their logs'
       );
     }
     return connections > 0
       ? undefined
-      : `new connections after ${resets} had been reset, but none was opened: use a longer ` + '--nemesis-interval, and check in the node logs whether the nodes reconnect';
+      : `new connections after ${resets} had been reset, but none was opened: use a longer ` +
+          '--nemesis-interval, and check in the node logs whether the nodes reconnect';
   },
   seen: ({ links }) =>
     links === undefined

@@ -12,7 +12,9 @@ function draws(name: string, more: Partial<ClusterView>): readonly ResolvedFault
   const view = { nodes, voters: nodes, leader: nodes[0], ...more };
   const shape = partition.shapes.find((one) => one.shape === name);
   const random = makeRandom(name);
-  return Array.from({ length: 50 }, () => defined(shape?.resolve(view, random), 'the shape resolves to victims'));
+  return Array.from({ length: 50 }, () =>
+    defined(shape?.resolve(view, random), 'the shape resolves to victims'),
+  );
 }
 
 test('a leader-minority partition leaves a majority of each role connected', () => {

@@ -37,7 +37,8 @@ const restartedInTurn: Evidence = {
     const { ok, fail, info } = fault.victimOperations;
     if (ok > 0) return undefined;
     return (
-      `the cluster to stay available during the restarts, but none of ${fail + info} ` + 'operations succeeded: see the node logs'
+      `the cluster to stay available during the restarts, but none of ${fail + info} ` +
+      'operations succeeded: see the node logs'
     );
   },
   seen: (fault) =>

@@ -26,18 +26,22 @@ const slowed: Evidence = {
     const { links, victimOperations } = fault;
     if ((links?.delayedBytes ?? 0) === 0) {
       return (
-        'traffic to be delayed on the links, but there was none: the nodes bypass their links ' + 'or send nothing to each other: see their logs'
+        'traffic to be delayed on the links, but there was none: the nodes bypass their links ' +
+        'or send nothing to each other: see their logs'
       );
     }
     const { ok, fail, info, slowed: felt = 0 } = victimOperations;
     if (felt > 0 || isHiddenFromClients(fault)) return undefined;
     const found = ok + fail + info === 0 ? 'none was sent' : `all ${ok + fail + info} took less`;
     return (
-      `an operation on the victims to take at least the delay, but ${found}: use more clients ` + '(--concurrency) than nodes and a longer --nemesis-interval'
+      `an operation on the victims to take at least the delay, but ${found}: use more clients ` +
+      '(--concurrency) than nodes and a longer --nemesis-interval'
     );
   },
   seen: ({ links }) =>
-    links === undefined ? [] : [`${links.links} links slow, ${links.delayedBytes ?? 0} bytes delayed`],
+    links === undefined
+      ? []
+      : [`${links.links} links slow, ${links.delayedBytes ?? 0} bytes delayed`],
   delayNs: (value) => delayIn(value).delayNs,
 };
 

@@ -13,7 +13,8 @@ export function notDone(requests: readonly AdminRequest[]): AdminRequest | undef
 export function told({ outcome, attempts, startedNs, endedNs }: AdminRequest): string {
   const error = outcome.type === 'done' ? '' : outcome.error;
   return (
-    `that had not happened after ${formatDuration(endedNs - startedNs)} and ` + `${plural(attempts, 'attempt')} (${error})`
+    `that had not happened after ${formatDuration(endedNs - startedNs)} and ` +
+    `${plural(attempts, 'attempt')} (${error})`
   );
 }
 

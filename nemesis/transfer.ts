@@ -22,7 +22,8 @@ const ledByTarget: Evidence = {
     const unmoved = requests.find(({ led }) => led === undefined || led.term <= led.termBefore);
     if (unmoved === undefined || isScheduled) return undefined;
     return (
-      `${namesOf(unmoved.asked).join(', ')} to lead a higher term than the previous leader, ` + `but it already led term ${unmoved.led?.term ?? 'unknown'}: ${SEE_NODES}`
+      `${namesOf(unmoved.asked).join(', ')} to lead a higher term than the previous leader, ` +
+      `but it already led term ${unmoved.led?.term ?? 'unknown'}: ${SEE_NODES}`
     );
   },
   seen: ({ requests = [] }) =>

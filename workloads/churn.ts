@@ -33,8 +33,7 @@ const NEW_SHARE = 0.1;
  */
 export const churn: Workload = {
   name: 'churn',
-  about:
-    'long-lived registers that are mostly written once and read in rounds',
+  about: 'long-lived registers that are mostly written once and read in rounds',
   finds:
     'old acknowledged writes that are lost later, for example by new members (--nemesis membership)',
   model: 'register',

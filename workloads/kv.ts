@@ -47,8 +47,7 @@ const GET = (key: string): Invocation => ({ f: 'get', key, value: null });
 export const kv: Workload = {
   name: 'kv',
   about: 'put, get, delete, compare-and-set and append on string values',
-  finds:
-    'stale reads, lost or reverted writes and deletes, lost or duplicated appends',
+  finds: 'stale reads, lost or reverted writes and deletes, lost or duplicated appends',
   model: 'kv',
   functions: ['get', 'put', 'delete', 'cas', 'append'],
   mutations: ['put', 'delete', 'cas', 'append'],

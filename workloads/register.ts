@@ -17,8 +17,7 @@ const LATEST_SHARE = 0.8;
 export const register: Workload = {
   name: 'register',
   about: 'reads, writes and compare-and-set of single values',
-  finds:
-    'stale reads, lost writes, a compare-and-set that applies twice or despite a mismatch',
+  finds: 'stale reads, lost writes, a compare-and-set that applies twice or despite a mismatch',
   model: 'cas-register',
   functions: ['read', 'write', 'cas'],
   mutations: ['write', 'cas'],

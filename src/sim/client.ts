@@ -46,7 +46,10 @@ export function connectTo(
   const consistency = (): Consistency =>
     leaseShare > 0 && choice.float() < leaseShare ? 'lease' : 'linearizable';
   const call = (invocation: Invocation): Call =>
-    defined(callOf(model, invocation), `the simulated store supports ${invocation.f} for the ${model} model`);
+    defined(
+      callOf(model, invocation),
+      `the simulated store supports ${invocation.f} for the ${model} model`,
+    );
   const attempt = (
     what: Call,
     stamp: SessionStamp | undefined,

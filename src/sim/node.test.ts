@@ -51,25 +51,28 @@ describe('a node that crashes at a port call', () => {
     ),
   );
 
-  test.for(cases)('stops immediately on $how $moment $call and works after a restart', async (one) => {
-    const mourning = mourner();
-    const small = smallCluster({ seed: 'crash', observers: [mourning] });
-    await small.pass(SECOND);
-    expect(await write(small, 1)).toMatchObject({ type: 'ok' });
-    const deaths = dies(small, { ...one, nth: 3 });
-    for (let value = 2; deaths.count === 0; value++) await write(small, value);
-    expect(small.cluster.node('n1').state).toBe(one.how === 'kill' ? 'down' : 'off');
-    expect(small.count('crashed-at-port')).toBe(1);
-    expect(mourning.stops).toMatchObject([{ life: { node: 'n1', number: 1 } }]);
-    await small.pass(2 * SECOND);
-    expect(small.cluster.node('n1').pid).toBeUndefined();
-    small.cluster.node('n1').start();
-    await small.pass(2 * SECOND);
-    expect(await write(small, 100)).toMatchObject({ type: 'ok' });
-    expect(await read(small)).toMatchObject({ type: 'ok', value: 100 });
-    expect(mourning.stops).toHaveLength(1);
-    expect(mourning.ghosts).toEqual([]);
-  });
+  test.for(cases)(
+    'stops immediately on $how $moment $call and works after a restart',
+    async (one) => {
+      const mourning = mourner();
+      const small = smallCluster({ seed: 'crash', observers: [mourning] });
+      await small.pass(SECOND);
+      expect(await write(small, 1)).toMatchObject({ type: 'ok' });
+      const deaths = dies(small, { ...one, nth: 3 });
+      for (let value = 2; deaths.count === 0; value++) await write(small, value);
+      expect(small.cluster.node('n1').state).toBe(one.how === 'kill' ? 'down' : 'off');
+      expect(small.count('crashed-at-port')).toBe(1);
+      expect(mourning.stops).toMatchObject([{ life: { node: 'n1', number: 1 } }]);
+      await small.pass(2 * SECOND);
+      expect(small.cluster.node('n1').pid).toBeUndefined();
+      small.cluster.node('n1').start();
+      await small.pass(2 * SECOND);
+      expect(await write(small, 100)).toMatchObject({ type: 'ok' });
+      expect(await read(small)).toMatchObject({ type: 'ok', value: 100 });
+      expect(mourning.stops).toHaveLength(1);
+      expect(mourning.ghosts).toEqual([]);
+    },
+  );
 
   test.for([
     { call: 'Disk.list', nth: 1 },
@@ -81,24 +84,27 @@ describe('a node that crashes at a port call', () => {
     { call: 'Scheduler.soon', nth: 1 },
     { call: 'Scheduler.wakeAt', nth: 1 },
     { call: 'any', nth: 5 },
-  ] as const)('keeps its data after crashing repeatedly at $call during recovery', async ({ call, nth }) => {
-    for (const moment of ['before', 'after'] as const) {
-      const small = smallCluster({ seed: 'recovery' });
-      await small.pass(SECOND);
-      await write(small, 1);
-      small.cluster.node('n1').stop({ type: 'killed' });
-      for (let time = 1; time <= 3; time++) {
-        const deaths = dies(small, { call, moment, nth });
+  ] as const)(
+    'keeps its data after crashing repeatedly at $call during recovery',
+    async ({ call, nth }) => {
+      for (const moment of ['before', 'after'] as const) {
+        const small = smallCluster({ seed: 'recovery' });
+        await small.pass(SECOND);
+        await write(small, 1);
+        small.cluster.node('n1').stop({ type: 'killed' });
+        for (let time = 1; time <= 3; time++) {
+          const deaths = dies(small, { call, moment, nth });
+          small.cluster.node('n1').start();
+          await small.pass(2 * SECOND);
+          expect(deaths.count).toBe(1);
+          expect(small.cluster.node('n1').state).toBe('down');
+        }
         small.cluster.node('n1').start();
         await small.pass(2 * SECOND);
-        expect(deaths.count).toBe(1);
-        expect(small.cluster.node('n1').state).toBe('down');
+        expect(await read(small)).toMatchObject({ type: 'ok', value: 1 });
       }
-      small.cluster.node('n1').start();
-      await small.pass(2 * SECOND);
-      expect(await read(small)).toMatchObject({ type: 'ok', value: 1 });
-    }
-  });
+    },
+  );
 
   test.for([
     { call: 'Disk.append' },
@@ -289,7 +295,10 @@ test('a request to a paused node times out but still takes effect after the node
   expect(await write(small, 1)).toEqual({ type: 'info', error: 'no answer in time' });
   small.cluster.node(n1).resume();
   await small.pass(SECOND);
-  expect(await read(small), 'the timed-out write took effect').toMatchObject({ type: 'ok', value: 1 });
+  expect(await read(small), 'the timed-out write took effect').toMatchObject({
+    type: 'ok',
+    value: 1,
+  });
 });
 
 test('a node that is killed while paused restarts unpaused', async () => {

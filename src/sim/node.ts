@@ -237,7 +237,8 @@ export class SimNode implements Endpoint {
       try {
         running.driver?.receive(from, bytes);
       } catch (error) {
-        if (!(error instanceof DecodeError) || !this.#options.network.hasInvalidMessages) throw error;
+        if (!(error instanceof DecodeError) || !this.#options.network.hasInvalidMessages)
+          throw error;
         this.#closeFrom(from, error.message);
       }
     });

@@ -23,7 +23,7 @@ export interface DriveOptions {
    * Called every few thousand events so that the caller can yield to the real event loop or abort
    * the run by throwing. It does not affect the simulation.
    */
-  readonly breathe?: (() => Promise<void>) | undefined;
+  readonly yieldToEventLoop?: (() => Promise<void>) | undefined;
 }
 
 /**
@@ -115,7 +115,7 @@ export class Simulation implements Clock {
    */
   async drive<T>(
     work: Promise<T>,
-    { eventsMax = Infinity, breathe }: DriveOptions = {},
+    { eventsMax = Infinity, yieldToEventLoop }: DriveOptions = {},
   ): Promise<T> {
     const state = { isDone: false };
     const end = (): void => {
@@ -132,16 +132,18 @@ export class Simulation implements Clock {
         // Yielding to the real event loop drains all microtasks. Drain them in every run, so that
         // the event order is the same whether or not the caller yields.
         for (let turn = 0; turn < LAST_TURNS; turn++) await SETTLED;
-        await breathe?.();
+        await yieldToEventLoop?.();
       }
       if (this.#failure !== undefined) throw this.#failure;
       if (state.isDone) return work;
       if (this.#queue.size === 0) {
         for (let turn = 0; turn < LAST_TURNS; turn++) await SETTLED;
         if (state.isDone) return work;
-        if (this.#queue.size === 0) throw new InvariantError('the simulation is deadlocked: no events are pending');
+        if (this.#queue.size === 0)
+          throw new InvariantError('the simulation is deadlocked: no events are pending');
       }
-      if (this.#events >= eventsMax) throw new InvariantError(`the simulation did not finish within ${eventsMax} events`);
+      if (this.#events >= eventsMax)
+        throw new InvariantError(`the simulation did not finish within ${eventsMax} events`);
       this.#nowNs = this.#queue.nextNs;
       this.#events += 1;
       this.#queue.take()();

@@ -93,11 +93,11 @@ async function runOne(
   const onProgress = (ns: number): void =>
     view.doing(`${Math.round(ns / 1e9)} s simulated`, ns / durationNs);
   const { defect, trace } = plan;
-  const breathe = breath(signals.signal);
+  const yieldToEventLoop = breath(signals.signal);
   const run =
     trace === undefined
-      ? await runScenario(scenario, { ...planted(defect), onProgress, breathe })
-      : await runTraced(scenario, { defect, ...trace, onProgress, breathe });
+      ? await runScenario(scenario, { ...planted(defect), onProgress, yieldToEventLoop })
+      : await runTraced(scenario, { defect, ...trace, onProgress, yieldToEventLoop });
   return { run, scenario };
 }
 
@@ -113,13 +113,13 @@ async function runTraced(
     file,
     level,
     onProgress,
-    breathe,
+    yieldToEventLoop,
   }: {
     readonly defect: string | undefined;
     readonly file: string;
     readonly level: TraceLevel;
     readonly onProgress?: (simulatedNs: number) => void;
-    readonly breathe: () => Promise<void>;
+    readonly yieldToEventLoop: () => Promise<void>;
   },
 ): Promise<ScenarioResult> {
   emptied(file);
@@ -127,7 +127,7 @@ async function runTraced(
   let trace: Trace | undefined;
   const run = await runScenario(scenario, {
     ...planted(defect),
-    breathe,
+    yieldToEventLoop,
     ...(onProgress === undefined ? {} : { onProgress }),
     observe: (sim) => {
       trace = new Trace({
@@ -216,7 +216,7 @@ async function writeEvidence(context: SimContext, found: SimCase): Promise<Evide
     level: 'story',
     // The first signal does not abort this run, since its trace is the evidence. A second signal
     // does.
-    breathe: breath(),
+    yieldToEventLoop: breath(),
   });
   await writeHistory(at('history.jsonl'), run.history);
   return {
@@ -262,9 +262,9 @@ export async function shrunkOf(
   const { signal } = signals;
   const onProgress = ({ tried, size: { faults, operations } }: ShrinkProgress): void =>
     view.doing(`shrinking: ${tried} tried, ${faults} faults, ${operations} operations`);
-  const breathe = breath(signal);
+  const yieldToEventLoop = breath(signal);
   return unlessInterrupted(
     signals,
-    shrink(scenario, violation, { defect, budget, signal, breathe, onProgress }),
+    shrink(scenario, violation, { defect, budget, signal, yieldToEventLoop, onProgress }),
   );
 }

@@ -126,7 +126,8 @@ export function remarkOnSim({ constraints }: Pick<SimPlan, 'constraints'>): stri
   const { simTimeNs = 0 } = constraints;
   return simTimeNs <= SIM_TIME_NS_LONG
     ? undefined
-    : 'each run keeps its history in memory, about 1 GiB per hour; more --seeds find more bugs ' + 'than a longer --sim-time';
+    : 'each run keeps its history in memory, about 1 GiB per hour; more --seeds find more bugs ' +
+        'than a longer --sim-time';
 }
 
 function taskOf(flags: SimFlags): SimTask {

@@ -59,7 +59,12 @@ test.for<[string, string | object, string, RegExp]>([
     'GONG-E196',
     /gong run/,
   ],
-  ['an unknown fault kind', { schema: 1, faults: [{ ...cut, kind: 'fire' }] }, 'GONG-E196', /no such fault/],
+  [
+    'an unknown fault kind',
+    { schema: 1, faults: [{ ...cut, kind: 'fire' }] },
+    'GONG-E196',
+    /no such fault/,
+  ],
   ['an unknown shape', { schema: 1, faults: [{ ...cut, shape: 'two' }] }, 'GONG-E157', /halves/],
   ['invalid JSON', '{"faults":[', 'GONG-E157', /JSON/],
 ])('gong sim rejects a schedule with %s', ([, content, code, why]) => {

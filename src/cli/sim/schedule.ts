@@ -95,10 +95,7 @@ function refuseUnknown({ place, kind, shape }: ScheduledFault): void {
   throw usageError({
     code: 'GONG-E196',
     what: `${place}: the simulator does not support the fault ${kind}:${shape}`,
-    why:
-      nemesis === undefined
-        ? 'there is no such fault'
-        : 'only gong run can inject this fault',
+    why: nemesis === undefined ? 'there is no such fault' : 'only gong run can inject this fault',
     fix: 'remove it from the file; gong nemeses marks the supported faults with "sim"',
   });
 }

@@ -127,16 +127,19 @@ test('gong check gives the same verdict as the simulator on a simulated history'
 test.each<[NodeJS.Signals, number]>([
   ['SIGINT', 130],
   ['SIGTERM', 143],
-])('%s stops a long simulation immediately with exit code %i and a JSON result', async (by, code) => {
-  using here = mkdtempDisposableSync(join(tmpdir(), 'gong-'));
-  const trace = join(here.path, 'trace.txt');
-  const args = ['--seed', '5', '--sim-time', '1h', '--trace', trace, '--json'];
-  const run = await interrupted(here.path, args, { by, when: () => existsSync(trace) });
-  expect(run.status, run.stderr).toBe(code);
-  expect(JSON.parse(run.stdout)).toMatchObject({ seed: '5', interrupted: true, failure: null });
-  expect(run.stderr).toContain('interrupted');
-  expect(readdirSync(here.path)).toEqual(['trace.txt']);
-});
+])(
+  '%s stops a long simulation immediately with exit code %i and a JSON result',
+  async (by, code) => {
+    using here = mkdtempDisposableSync(join(tmpdir(), 'gong-'));
+    const trace = join(here.path, 'trace.txt');
+    const args = ['--seed', '5', '--sim-time', '1h', '--trace', trace, '--json'];
+    const run = await interrupted(here.path, args, { by, when: () => existsSync(trace) });
+    expect(run.status, run.stderr).toBe(code);
+    expect(JSON.parse(run.stdout)).toMatchObject({ seed: '5', interrupted: true, failure: null });
+    expect(run.stderr).toContain('interrupted');
+    expect(readdirSync(here.path)).toEqual(['trace.txt']);
+  },
+);
 
 test('a signal during shrinking still reports the failure and writes its trace', async () => {
   using here = mkdtempDisposableSync(join(tmpdir(), 'gong-'));
@@ -187,9 +190,12 @@ test('gong sim reports a failure and exits with 1 even if the results directory 
   expect(failure).toMatchObject({ seed: '6', directory: null, trace: null, shrunk: null });
 });
 
-test.runIf(existsSync('/dev/full'))("gong sim exits with 75 if the trace file's disk is full", () => {
-  using here = mkdtempDisposableSync(join(tmpdir(), 'gong-'));
-  const run = sim(here.path, '--seed', '5', '--sim-time', '5s', '--trace', '/dev/full');
-  expect(run.status, run.stderr).toBe(75);
-  expect(run.stderr).toMatch(/^GONG-E041 .*\/dev\/full/);
-});
+test.runIf(existsSync('/dev/full'))(
+  "gong sim exits with 75 if the trace file's disk is full",
+  () => {
+    using here = mkdtempDisposableSync(join(tmpdir(), 'gong-'));
+    const run = sim(here.path, '--seed', '5', '--sim-time', '5s', '--trace', '/dev/full');
+    expect(run.status, run.stderr).toBe(75);
+    expect(run.stderr).toMatch(/^GONG-E041 .*\/dev\/full/);
+  },
+);

@@ -473,7 +473,8 @@ test('coverage counts environment events by kind, and crashes also by port call'
 test('every disk counter and port call has a coverage counter with a description', () => {
   const calls = PORT_CALLS.map((call) => `crashed-at-${call}`);
   expect(Object.keys(COVERAGE)).toEqual(expect.arrayContaining([...DISK_COUNTERS, ...calls]));
-  for (const { says } of Object.values(COVERAGE)) expect(says).toMatch(/^[a-zA-Z].{10,}[^.]$/);
+  for (const { description } of Object.values(COVERAGE))
+    expect(description).toMatch(/^[a-zA-Z].{10,}[^.]$/);
 });
 
 test('the list of uncovered counters omits those that need a larger cluster', () => {

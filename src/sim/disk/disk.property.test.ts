@@ -175,7 +175,10 @@ test('the simulated disk matches a reference model in names, sizes and sectors a
         for (const [name, file] of model.names) {
           const text = toText(await handle.read(name));
           if (life > 0 && file.dirty.length === 0 && file.platter.size > 1) {
-            assert(file.platter.has(text), `seed ${seed}: the reported fates do not allow this content`);
+            assert(
+              file.platter.has(text),
+              `seed ${seed}: the reported fates do not allow this content`,
+            );
             file.platter = new Set([text]);
             file.cache = text;
           }

@@ -10,7 +10,11 @@ const fault = { type: 'absurd-term', victims: 'leader' } as const;
 
 test.each([
   ['a cluster still elects a leader after messages with absurdly high terms (§5.1)', {}, true],
-  ['a cluster whose nodes adopt absurdly high terms can no longer elect a leader', { furthestTerm: () => Infinity }, false],
+  [
+    'a cluster whose nodes adopt absurdly high terms can no longer elect a leader',
+    { furthestTerm: () => Infinity },
+    false,
+  ],
 ])('%s', async (_, rules, isElected) => {
   const { cluster, play, pass, count } = smallCluster({ rules });
   for (let seed = 0; seed < 10; seed++) {
@@ -18,7 +22,10 @@ test.each([
     await play(() => injectFault(cluster, fault, makeRandom(seed)));
   }
   await pass(2 * SECOND);
-  expect(count('message-refused'), 'invalid messages are rejected without stopping a node').toBeGreaterThan(0);
+  expect(
+    count('message-refused'),
+    'invalid messages are rejected without stopping a node',
+  ).toBeGreaterThan(0);
   cluster.node(defined(cluster.leader, 'there is a leader')).stop({ type: 'killed' });
   await pass(10 * SECOND);
   expect(cluster.leader !== undefined).toBe(isElected);

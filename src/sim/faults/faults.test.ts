@@ -176,12 +176,15 @@ describe('each nemesis shape has the same effect in the simulator as on real pro
     await isWell(small);
   }
 
-  test.for(all)('$nemesis.kind:$shape.shape produces its evidence and heals', async ({ nemesis, shape }) => {
-    const spares = nemesis.requires === 'membership' ? 2 : 0;
-    const small = smallCluster({ seed: `${nemesis.kind}:${shape.shape}`, size: 5, spares });
-    await small.pass(SECOND);
-    await look(small, nemesis, shape);
-  });
+  test.for(all)(
+    '$nemesis.kind:$shape.shape produces its evidence and heals',
+    async ({ nemesis, shape }) => {
+      const spares = nemesis.requires === 'membership' ? 2 : 0;
+      const small = smallCluster({ seed: `${nemesis.kind}:${shape.shape}`, size: 5, spares });
+      await small.pass(SECOND);
+      await look(small, nemesis, shape);
+    },
+  );
 });
 
 const FAULTS: readonly SimFault[] = [

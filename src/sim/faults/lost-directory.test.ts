@@ -27,7 +27,9 @@ test('a second node cannot lose its directory until the first has caught up', as
   const second = await play(() => injectFault(cluster, fault, random));
   expect(count('directory-lost')).toBe(1);
   expect(cluster.unfit).toEqual([nodeId('n1')]);
-  expect(cluster.mayDamage(nodeId('n2')), 'two impaired nodes of three leave no quorum').toBe(false);
+  expect(cluster.mayDamage(nodeId('n2')), 'two impaired nodes of three leave no quorum').toBe(
+    false,
+  );
   await play(async () => {
     await second[Symbol.asyncDispose]();
     await first[Symbol.asyncDispose]();

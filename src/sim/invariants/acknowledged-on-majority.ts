@@ -86,14 +86,16 @@ export function makeAcknowledgedOnMajority(
       if (from > acknowledgedIndex || newest === undefined || isKept(newest)) return;
       const lost = firstLost(committed, from, isKept) ?? newest;
       const sentence =
-        `${node} replaced its log from index ${from}, and the acknowledged ${named(lost)} is ` + `now ${where(lost)}`;
+        `${node} replaced its log from index ${from}, and the acknowledged ${named(lost)} is ` +
+        `now ${where(lost)}`;
       report('acknowledged-on-majority-of-disks', [node], sentence);
     },
     votesAgain({ node }) {
       const newest = committed.at(acknowledgedIndex);
       if (newest === undefined || isKept(newest)) return;
       const sentence =
-        `${node} lost its directory and votes again, but the acknowledged ${named(newest)} is ` + `${where(newest)}`;
+        `${node} lost its directory and votes again, but the acknowledged ${named(newest)} is ` +
+        `${where(newest)}`;
       report('acknowledged-on-majority-of-disks', [node], sentence);
     },
   };

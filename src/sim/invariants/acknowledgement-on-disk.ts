@@ -31,6 +31,8 @@ export function acknowledgementIsOnDisk(
   const said = (found: number | undefined): string =>
     found === undefined ? 'nothing' : named({ index: matchIndex, term: found as typeof term });
   const sentence =
-    `${follower.node} acknowledged index ${matchIndex} to ${leader.node}, leader of term ` + `${term}, which holds ${said(atLeader)} there, but the disk of ${follower.node} holds ` + `${said(onDisk)}`;
+    `${follower.node} acknowledged index ${matchIndex} to ${leader.node}, leader of term ` +
+    `${term}, which holds ${said(atLeader)} there, but the disk of ${follower.node} holds ` +
+    `${said(onDisk)}`;
   report('acknowledgement-on-disk', [leader.node, follower.node], sentence);
 }

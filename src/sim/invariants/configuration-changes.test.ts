@@ -48,7 +48,8 @@ test('a change through a joint configuration with each step committed violates n
 test('a direct change between configurations with disjoint quorums violates one-change-at-a-time (§6)', () => {
   const told = led().step('n1', { entries: [members(2, 1, OLD)] });
   expect(told.broken).toBe(
-    'one-change-at-a-time: n1, leader of term 1, changed the configuration from n1 n2 n3 n4 ' + 'n5 to n1 n2 n3, whose quorums need not overlap',
+    'one-change-at-a-time: n1, leader of term 1, changed the configuration from n1 n2 n3 n4 ' +
+      'n5 to n1 n2 n3, whose quorums need not overlap',
   );
 });
 
@@ -62,7 +63,8 @@ test('appending C_new before C_old,new is committed violates one-change-at-a-tim
   told.replicate(['n1', 'n2'], { entries: [members(4, 1, NEW, { outgoing: OLD })] });
   told.step('n1', { entries: [members(5, 1, NEW)] });
   expect(told.broken).toBe(
-    'one-change-at-a-time: n1, leader of term 1, changed the configuration from n1 n2 n3 -> ' + 'n3 n4 n5 to n3 n4 n5, though the previous configuration at index 4 is not committed',
+    'one-change-at-a-time: n1, leader of term 1, changed the configuration from n1 n2 n3 -> ' +
+      'n3 n4 n5 to n3 n4 n5, though the previous configuration at index 4 is not committed',
   );
 });
 
@@ -88,7 +90,8 @@ test('the majority of disks for a commit is counted over the current voters only
   told.step('n1', { entries: [entry(4, 1)] }).sync('n1');
   told.step('n1', { commit: 4 });
   expect(told.broken).toBe(
-    'acknowledged-on-majority-of-disks: n1 committed entry 4 of term 1 as leader of term 1, ' + 'but it is only on the disks of n1 (of 3 voters)',
+    'acknowledged-on-majority-of-disks: n1 committed entry 4 of term 1 as leader of term 1, ' +
+      'but it is only on the disks of n1 (of 3 voters)',
   );
 });
 
@@ -121,6 +124,7 @@ test('a leader that keeps leading after committing its own removal violates an i
   expect(told.broken).toBeUndefined();
   told.step('n1', {});
   expect(told.broken).toBe(
-    'who-left-leads-no-more: n1 still leads in term 1, though the configuration n2 n3 that it ' + 'committed at index 5 excludes it',
+    'who-left-leads-no-more: n1 still leads in term 1, though the configuration n2 n3 that it ' +
+      'committed at index 5 excludes it',
   );
 });

@@ -80,6 +80,7 @@ export function whoLeftLeadsNoMore(report: Report, view: NodeView, ready: Ready)
   const { index, configuration } = log.configurationAt(Infinity);
   if (index > commitIndex || isVoter(configuration, node)) return;
   const sentence =
-    `${node} still leads in term ${term}, though the configuration ` + `${say.configuration(configuration)} that it committed at index ${index} excludes it`;
+    `${node} still leads in term ${term}, though the configuration ` +
+    `${say.configuration(configuration)} that it committed at index ${index} excludes it`;
   report('who-left-leads-no-more', [node], sentence);
 }

@@ -41,7 +41,8 @@ test('confirming a superseded or half-finished change violates confirmed-change-
     commit(told, voters);
     answer({ type: 'ok', index });
     expect(told.broken).toBe(
-      `confirmed-change-was-made: n1 confirmed the voters n1 n2 at index ${index}, where ` + `${there} is committed`,
+      `confirmed-change-was-made: n1 confirmed the voters n1 n2 at index ${index}, where ` +
+        `${there} is committed`,
     );
   }
 });

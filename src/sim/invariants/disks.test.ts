@@ -24,7 +24,8 @@ test('a commit that is on one of three disks violates the disk majority invarian
   const told = new ToldCluster(3).elect('n1', 1);
   told.step('n2', { term: 1, entries: logOf(1) }).step('n1', { commit: 1 });
   expect(told.broken).toBe(
-    'acknowledged-on-majority-of-disks: n1 committed entry 1 of term 1 as leader of term 1, ' + 'but it is only on the disks of n1 (of 3 voters)',
+    'acknowledged-on-majority-of-disks: n1 committed entry 1 of term 1 as leader of term 1, ' +
+      'but it is only on the disks of n1 (of 3 voters)',
   );
 });
 
@@ -41,7 +42,8 @@ test('overwriting an acknowledged entry so that only a minority holds it is a vi
   told.answer('n1', told.submit('n1', 'command'), 1);
   told.replicate(['n2'], { term: 2, entries: [entry(1, 2)] });
   expect(told.broken).toBe(
-    'acknowledged-on-majority-of-disks: n2 replaced its log from index 1, and the ' + 'acknowledged entry 1 of term 1 is now only on the disks of n1 (of 3 voters)',
+    'acknowledged-on-majority-of-disks: n2 replaced its log from index 1, and the ' +
+      'acknowledged entry 1 of term 1 is now only on the disks of n1 (of 3 voters)',
   );
 });
 
@@ -114,7 +116,8 @@ test('a vote that arrives before it is durable violates vote-kept (§5.2, Figure
   const told = new ToldCluster(3).step('n1', { role: 'candidate', term: 2, hard: hard(2, 'n1') });
   told.step('n2', { term: 2, hard: hard(2, 'n1') }).step('n1', {}, [vote('n2', 2)]);
   expect(told.broken).toBe(
-    'vote-kept: n1 received the vote of n2 in term 2, but the disk of n2 holds term 0 with a ' + 'vote for nobody',
+    'vote-kept: n1 received the vote of n2 in term 2, but the disk of n2 holds term 0 with a ' +
+      'vote for nobody',
   );
 });
 
@@ -137,14 +140,18 @@ test.each([
   ['is not synced', logOf(1), false, 2, 'holds nothing'],
   ['it does not have', logOf(1), true, 2, 'holds nothing'],
   ["differs from the leader's", [entry(1, 1), entry(2, 0)], true, 2, 'holds entry 2 of term 0'],
-])('a follower that acknowledges an entry that %s violates acknowledgement-on-disk (§5.3)', (_, entries, isSynced, index, what) => {
-  const told = new ToldCluster(3).elect('n1', 1).step('n1', { entries: [entry(2, 1)] });
-  told.step('n2', { term: 1, hard: hard(1, 'n1'), entries: isSynced ? entries : logOf(1, 1) });
-  if (isSynced) told.sync('n2');
-  expect(told.step('n1', {}, [acknowledgement('n2', 1, index)]).broken).toBe(
-    'acknowledgement-on-disk: n2 acknowledged index 2 to n1, leader of term 1, which holds ' + `entry 2 of term 1 there, but the disk of n2 ${what}`,
-  );
-});
+])(
+  'a follower that acknowledges an entry that %s violates acknowledgement-on-disk (§5.3)',
+  (_, entries, isSynced, index, what) => {
+    const told = new ToldCluster(3).elect('n1', 1).step('n1', { entries: [entry(2, 1)] });
+    told.step('n2', { term: 1, hard: hard(1, 'n1'), entries: isSynced ? entries : logOf(1, 1) });
+    if (isSynced) told.sync('n2');
+    expect(told.step('n1', {}, [acknowledgement('n2', 1, index)]).broken).toBe(
+      'acknowledgement-on-disk: n2 acknowledged index 2 to n1, leader of term 1, which holds ' +
+        `entry 2 of term 1 there, but the disk of n2 ${what}`,
+    );
+  },
+);
 
 test('a late acknowledgement is not checked once the leader or the follower is in a later term (§5.3)', () => {
   const told = new ToldCluster(3).elect('n1', 1);
@@ -171,12 +178,15 @@ function voted(last: readonly [number, number]): ToldCluster {
 test.each([
   ['shorter', [1, 2]],
   ['longer but of an older term', [7, 1]],
-] as const)('a vote for a candidate whose log is %s violates vote-for-complete-log (§5.4.1)', (_how, last) => {
-  expect(voted(last).broken).toBe(
-    `vote-for-complete-log: n2 voted in term 3 for n1, whose log ends with entry ${last[0]} of term ` +
-      `${last[1]}, though its own ends with entry 2 of term 2`,
-  );
-});
+] as const)(
+  'a vote for a candidate whose log is %s violates vote-for-complete-log (§5.4.1)',
+  (_how, last) => {
+    expect(voted(last).broken).toBe(
+      `vote-for-complete-log: n2 voted in term 3 for n1, whose log ends with entry ${last[0]} of term ` +
+        `${last[1]}, though its own ends with entry 2 of term 2`,
+    );
+  },
+);
 
 test('a vote for a candidate whose log is at least as up to date is no violation (§5.4.1)', () => {
   expect(voted([2, 2]).broken).toBeUndefined();
@@ -212,27 +222,34 @@ test.each([
   [
     'the log length',
     { hardState: hard(2, 'n1'), entries: logOf(1, 1, 1) },
-    'synced-found-again: n2 recovered term 2 and a log up to index 3, which it never wrote ' + '(synced: term 2, index 2)',
+    'synced-found-again: n2 recovered term 2 and a log up to index 3, which it never wrote ' +
+      '(synced: term 2, index 2)',
   ],
-])('a restart that recovers %s differently from what was synced is a violation (Figure 2)', (_what, found, says) => {
-  const told = new ToldCluster(3);
-  told.replicate(['n2'], { term: 2, hard: hard(2, 'n1'), entries: logOf(1, 1) });
-  expect(told.stop('n2').start('n2', { entries: logOf(1, 1), ...found }).broken).toBe(says);
-});
+])(
+  'a restart that recovers %s differently from what was synced is a violation (Figure 2)',
+  (_what, found, says) => {
+    const told = new ToldCluster(3);
+    told.replicate(['n2'], { term: 2, hard: hard(2, 'n1'), entries: logOf(1, 1) });
+    expect(told.stop('n2').start('n2', { entries: logOf(1, 1), ...found }).broken).toBe(says);
+  },
+);
 
 test.each([
   ['lost', logOf(1), 'only on the disks of n1'],
   ['recovered from the page cache', logOf(1, 1), 'only on the disks of n1'],
-])('an unsynced write may be %s, and does not count towards a majority of disks', (_how, entries, says) => {
-  const told = new ToldCluster(3)
-    .elect('n1', 1)
-    .step('n1', { entries: [entry(2, 1)] })
-    .sync('n1');
-  told.replicate(['n2'], { term: 1, entries: logOf(1) }).step('n2', { entries: [entry(2, 1)] });
-  told.stop('n2', { type: 'killed' }).start('n2', { entries });
-  expect(told.broken, 'the restart is no violation').toBeUndefined();
-  expect(told.step('n1', { commit: 2 }).broken).toContain(says);
-});
+])(
+  'an unsynced write may be %s, and does not count towards a majority of disks',
+  (_how, entries, says) => {
+    const told = new ToldCluster(3)
+      .elect('n1', 1)
+      .step('n1', { entries: [entry(2, 1)] })
+      .sync('n1');
+    told.replicate(['n2'], { term: 1, entries: logOf(1) }).step('n2', { entries: [entry(2, 1)] });
+    told.stop('n2', { type: 'killed' }).start('n2', { entries });
+    expect(told.broken, 'the restart is no violation').toBeUndefined();
+    expect(told.step('n1', { commit: 2 }).broken).toContain(says);
+  },
+);
 
 test.each([
   ['in place', 'wal'],
@@ -286,7 +303,8 @@ function acknowledged(): ToldCluster {
 test('a linearizable read that misses an earlier acknowledged write is a violation (thesis §6.4)', () => {
   const told = acknowledged();
   expect(told.answer('n3', told.submit('n3', 'read'), 1, 'n2').broken).toBe(
-    'read-reflects-acknowledged: a linearizable read at n3 was served by n2 in term 1 from a ' + 'state up to index 1, though n1 had acknowledged index 2 before the read began',
+    'read-reflects-acknowledged: a linearizable read at n3 was served by n2 in term 1 from a ' +
+      'state up to index 1, though n1 had acknowledged index 2 before the read began',
   );
 });
 
@@ -299,7 +317,9 @@ test('a linearizable read that is older than an earlier read is a violation (the
     .step('n1', { commit: 3 })
     .apply('n1', 3);
   told.answer('n1', told.submit('n1', 'read'), 3);
-  expect(told.answer('n2', told.submit('n2', 'read'), 2).broken).toContain('acknowledged index 3 before');
+  expect(told.answer('n2', told.submit('n2', 'read'), 2).broken).toContain(
+    'acknowledged index 3 before',
+  );
 });
 
 test('a linearizable read served in a term that ended before the read began is a violation (thesis §6.4)', () => {
@@ -335,7 +355,8 @@ test('confirming a read after reaching only a minority violates read-confirmed (
   const told = new ToldCluster(3).elect('n1', 1).step('n2', { term: 1 }, [heartbeat('n1', 1)]);
   told.step('n1', {}, [ask]);
   expect(told.step('n1', { reads: [5] }).broken).toBe(
-    'read-confirmed: n1 confirmed a linearizable read as leader of term 1, but only n1 (of 3 ' + 'voters) heard from it after the read arrived',
+    'read-confirmed: n1 confirmed a linearizable read as leader of term 1, but only n1 (of 3 ' +
+      'voters) heard from it after the read arrived',
   );
 });
 

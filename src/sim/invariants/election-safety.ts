@@ -25,7 +25,8 @@ export function makeElectionSafety(report: Report): {
         report('election-safety', [other.node, node], sentence);
       } else if (other.life !== life) {
         const sentence =
-          `incarnation ${life} of ${node} leads in term ${term}, which its incarnation ` + `${other.life} already led`;
+          `incarnation ${life} of ${node} leads in term ${term}, which its incarnation ` +
+          `${other.life} already led`;
         report('election-safety', [node], sentence);
       }
     },

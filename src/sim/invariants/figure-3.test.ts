@@ -233,7 +233,11 @@ test('applying an entry that replaced a committed one violates state machine saf
 
 test.each([
   ['twice', [1, 1], 'n1 applied entry 1 of term 1 after index 1, repeated or out of order'],
-  ['with a gap', [2], 'n1 applied entry 2 of term 1 after index 0, skipping the entries in between'],
+  [
+    'with a gap',
+    [2],
+    'n1 applied entry 2 of term 1 after index 0, skipping the entries in between',
+  ],
 ])('applying entries %s violates applied-never-back (Figure 2)', (_name, indexes, sentence) => {
   expect(settled().apply('n1', ...indexes).broken).toBe(`applied-never-back: ${sentence}`);
 });

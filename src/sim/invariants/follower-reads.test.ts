@@ -31,7 +31,8 @@ function asked(): ToldCluster {
 test('granting a read index before reaching a majority violates read-confirmed (thesis §6.4)', () => {
   const told = asked().step('n3', { term: 1 }, [heartbeat('n1', 1)]);
   expect(told.step('n1', { messages: [to('n2', answer(1))] }).broken).toBe(
-    'read-confirmed: n1 confirmed a linearizable read of n2 as leader of term 1, but only n1, ' + 'n3 (of 5 voters) heard from it after the read arrived',
+    'read-confirmed: n1 confirmed a linearizable read of n2 as leader of term 1, but only n1, ' +
+      'n3 (of 5 voters) heard from it after the read arrived',
   );
 });
 

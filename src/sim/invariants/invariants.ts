@@ -64,7 +64,8 @@ export function makeInvariants(parts: {
     (node) => new NodeView(node, initial.voters.includes(node) ? initial : NO_CONFIGURATION),
   );
   const byNode = new Map(views.map((view) => [view.node, view]));
-  const of = (node: NodeId): NodeView => defined(byNode.get(node), () => 'the node is in the cluster');
+  const of = (node: NodeId): NodeView =>
+    defined(byNode.get(node), () => 'the node is in the cluster');
   const tree = new EntryTree();
   const committed = new Committed();
   const elections = makeElectionSafety(report);

@@ -14,7 +14,8 @@ export function leaderAppendOnly(report: Report, view: NodeView, ready: Ready): 
   const first = ready.entries[0];
   if (first !== undefined && first.index <= lastIndex) {
     const sentence =
-      `${node}, leader of term ${term} with a log up to index ${lastIndex}, replaced its ` + `entries from index ${first.index}`;
+      `${node}, leader of term ${term} with a log up to index ${lastIndex}, replaced its ` +
+      `entries from index ${first.index}`;
     report('leader-append-only', [node], sentence);
   } else if (ready.lastIndex < lastIndex) {
     const sentence =

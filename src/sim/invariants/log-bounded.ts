@@ -33,6 +33,7 @@ export function logBounded(
   const bytes = log.bytesUpTo(commitIndex);
   if (bytes <= bytesMax) return;
   const sentence =
-    `${node} has ${bytes} bytes of its log in memory, committed entries ${log.base.index + 1} ` + `to ${commitIndex}, but the limit is ${bytesMax}`;
+    `${node} has ${bytes} bytes of its log in memory, committed entries ${log.base.index + 1} ` +
+    `to ${commitIndex}, but the limit is ${bytesMax}`;
   report('log-bounded', [node], sentence);
 }

@@ -57,7 +57,8 @@ function agrees(
   const nodes = node === known.node ? [node] : [known.node, node];
   if (previousTerm !== known.previousTerm) {
     const sentence =
-      `${named(entry)} follows an entry of term ${previousTerm} at ${node}, but one of term ` + `${known.previousTerm} at ${known.node}`;
+      `${named(entry)} follows an entry of term ${previousTerm} at ${node}, but one of term ` +
+      `${known.previousTerm} at ${known.node}`;
     report('log-matching', nodes, sentence);
   } else if (!isSameEntry(entry, known.entry)) {
     const sentence = `${named(entry)} has different content at ${node} and at ${known.node}`;

@@ -26,7 +26,8 @@ test('voting before catching up after a lost directory violates the disk majorit
     .write('n2', { hardState: hard(2, 'n3'), isNewcomer: false })
     .sync('n2');
   expect(told.broken).toBe(
-    'acknowledged-on-majority-of-disks: n2 lost its directory and votes again, but the ' + 'acknowledged entry 1 of term 1 is only on the disks of n1 (of 3 voters)',
+    'acknowledged-on-majority-of-disks: n2 lost its directory and votes again, but the ' +
+      'acknowledged entry 1 of term 1 is only on the disks of n1 (of 3 voters)',
   );
 });
 

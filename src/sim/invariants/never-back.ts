@@ -6,7 +6,8 @@ import type { Report } from './report.ts';
 export function commitNeverBack(report: Report, view: NodeView, ready: Ready): void {
   if (ready.commitIndex >= view.commitIndex) return;
   const sentence =
-    `${view.node} lowered its commit index from ${view.commitIndex} to ${ready.commitIndex} ` + `in term ${ready.term}`;
+    `${view.node} lowered its commit index from ${view.commitIndex} to ${ready.commitIndex} ` +
+    `in term ${ready.term}`;
   report('commit-never-back', [view.node], sentence);
 }
 

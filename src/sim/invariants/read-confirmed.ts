@@ -46,7 +46,8 @@ export function makeReadConfirmed(
     const names = all.filter(hasHeard).join(', ');
     const of = where.reader === node ? '' : ` of ${where.reader}`;
     const sentence =
-      `${node} confirmed a linearizable read${of} as leader of term ${term}, but only ` + `${names} (of ${all.length} voters) heard from it after the read arrived`;
+      `${node} confirmed a linearizable read${of} as leader of term ${term}, but only ` +
+      `${names} (of ${all.length} voters) heard from it after the read arrived`;
     report('read-confirmed', [node], sentence);
   };
   const leaderStepped = (view: NodeView, { reads, messages }: Ready): void => {

@@ -85,7 +85,9 @@ function mustReflect(
   const nodes = node === servedBy ? [node] : [servedBy, node];
   if (appliedIndex < toldIndex) {
     const sentence =
-      `a linearizable read at ${node} was served by ${servedBy} in term ${term} from a state ` + `up to index ${appliedIndex}, though ${toldBy} had acknowledged index ${toldIndex} ` + 'before the read began';
+      `a linearizable read at ${node} was served by ${servedBy} in term ${term} from a state ` +
+      `up to index ${appliedIndex}, though ${toldBy} had acknowledged index ${toldIndex} ` +
+      'before the read began';
     report('read-reflects-acknowledged', nodes, sentence);
   } else if (term < electedTerm) {
     const sentence =

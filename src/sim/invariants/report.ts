@@ -40,135 +40,143 @@ export type InvariantName =
  * description.
  */
 export const INVARIANTS: Readonly<
-  Record<InvariantName, { readonly section: string; readonly says: string }>
+  Record<InvariantName, { readonly section: string; readonly description: string }>
 > = {
   'election-safety': {
     section: 'Raft §5.2, Figure 3',
-    says: 'at most one leader is elected in a term',
+    description: 'at most one leader is elected in a term',
   },
   'leader-append-only': {
     section: 'Raft §5.3, Figure 3',
-    says: 'a leader never overwrites or deletes entries of its own log',
+    description: 'a leader never overwrites or deletes entries of its own log',
   },
   'log-matching': {
     section: 'Raft §5.3, Figure 3',
-    says: 'two logs with an entry of the same index and term are equal up to that entry',
+    description: 'two logs with an entry of the same index and term are equal up to that entry',
   },
   'leader-completeness': {
     section: 'Raft §5.4, Figure 3',
-    says: 'a committed entry is in the log of every leader of a later term',
+    description: 'a committed entry is in the log of every leader of a later term',
   },
   'state-machine-safety': {
     section: 'Raft §5.4.3, Figure 3',
-    says: 'no two nodes ever commit or apply different entries at the same index',
+    description: 'no two nodes ever commit or apply different entries at the same index',
   },
   'committed-by-leader': {
     section: 'Raft §5.3, Figure 2 (AppendEntries)',
-    says: 'a follower commits only entries that a leader has committed',
+    description: 'a follower commits only entries that a leader has committed',
   },
   'acknowledgement-on-disk': {
     section: 'Raft §5.3, Figure 2 (persistent state)',
-    says: "an entry that a follower acknowledges is on its disk and matches the leader's",
+    description: "an entry that a follower acknowledges is on its disk and matches the leader's",
   },
   'acknowledged-on-majority-of-disks': {
     section: 'Raft §5.3, §8, Figure 2 (persistent state)',
-    says: 'a committed entry is on the disks of a majority and stays there',
+    description: 'a committed entry is on the disks of a majority and stays there',
   },
   'applied-never-back': {
     section: 'Raft Figure 2 (lastApplied)',
-    says: 'between restarts a node applies only committed entries, in order and once each',
+    description: 'between restarts a node applies only committed entries, in order and once each',
   },
   'commit-never-back': {
     section: 'Raft Figure 2 (commitIndex)',
-    says: "a node's commit index never decreases between restarts",
+    description: "a node's commit index never decreases between restarts",
   },
   'disk-term-never-back': {
     section: 'Raft §5.1, Figure 2 (currentTerm)',
-    says: "a node's durable term never decreases, even across restarts",
+    description: "a node's durable term never decreases, even across restarts",
   },
   'vote-kept': {
     section: 'Raft §5.2, Figure 2 (votedFor)',
-    says: 'a vote is durable before it is sent, and a restart does not change it',
+    description: 'a vote is durable before it is sent, and a restart does not change it',
   },
   'vote-for-complete-log': {
     section: 'Raft §5.4.1',
-    says: "a vote goes only to a candidate whose log is at least as up-to-date as the voter's",
+    description:
+      "a vote goes only to a candidate whose log is at least as up-to-date as the voter's",
   },
   'synced-found-again': {
     section: 'Raft §5.1, Figure 2 (persistent state)',
-    says: 'a restarted node recovers everything that was synced to its disk',
+    description: 'a restarted node recovers everything that was synced to its disk',
   },
   'read-confirmed': {
     section: 'Raft §8, thesis §6.4',
-    says: 'a linearizable read is served only after a majority has confirmed the leader since the read arrived',
+    description:
+      'a linearizable read is served only after a majority has confirmed the leader since the read arrived',
   },
   'read-reflects-acknowledged': {
     section: 'Raft §8, thesis §6.4',
-    says: 'a linearizable read reflects everything that was acknowledged before it reached a node',
+    description:
+      'a linearizable read reflects everything that was acknowledged before it reached a node',
   },
   'applied-alike': {
     section: 'Raft §2 (replicated state machines)',
-    says: 'an entry has the same effect and result on every node',
+    description: 'an entry has the same effect and result on every node',
   },
   'session-once': {
     section: 'thesis §6.3',
-    says: "a session's write takes effect at most once, and every retry gets the first response",
+    description:
+      "a session's write takes effect at most once, and every retry gets the first response",
   },
   'lock-fenced': {
     section: 'Chubby (Burrows 2006) §2.4',
-    says: 'a lock is never granted while it is held, and each grant has a greater token',
+    description: 'a lock is never granted while it is held, and each grant has a greater token',
   },
   'one-change-at-a-time': {
     section: 'Raft §6, Figure 11; thesis §4.1',
-    says: 'the majorities of consecutive configurations overlap, and a change starts from a committed one',
+    description:
+      'the majorities of consecutive configurations overlap, and a change starts from a committed one',
   },
   'elected-by-quorum': {
     section: 'Raft §5.2, §6',
-    says: 'a leader has the votes of a quorum of the configuration in its log',
+    description: 'a leader has the votes of a quorum of the configuration in its log',
   },
   'who-left-leads-no-more': {
     section: 'Raft §6',
-    says: 'a leader steps down once a configuration without it is committed',
+    description: 'a leader steps down once a configuration without it is committed',
   },
   'confirmed-change-was-made': {
     section: 'Raft §6',
-    says: 'a membership change is confirmed only if exactly those voters were committed after the request',
+    description:
+      'a membership change is confirmed only if exactly those voters were committed after the request',
   },
   'snapshot-of-committed': {
     section: 'Raft §7',
-    says: 'a snapshot covers exactly the committed entries up to its last index',
+    description: 'a snapshot covers exactly the committed entries up to its last index',
   },
   'snapshot-found-again': {
     section: 'Raft §7',
-    says: 'a node starts from the newest undamaged snapshot on its disk',
+    description: 'a node starts from the newest undamaged snapshot on its disk',
   },
   'snapshot-is-the-state': {
     section: 'Raft §7, §5.4.3',
-    says: 'a snapshot holds the same state as applying the log',
+    description: 'a snapshot holds the same state as applying the log',
   },
   'sent-snapshot-is-whole': {
     section: 'Raft §7',
-    says: 'a follower receives a damaged snapshot only if a disk was damaged, even if the sender changes',
+    description:
+      'a follower receives a damaged snapshot only if a disk was damaged, even if the sender changes',
   },
   'compacted-behind-snapshot': {
     section: 'Raft §7',
-    says: 'entries are compacted only after a snapshot that covers them is durable',
+    description: 'entries are compacted only after a snapshot that covers them is durable',
   },
   'log-bounded': {
     section: 'Raft §7',
-    says: 'the in-memory log stays within a small multiple of `raft.snapshot…Bytes` under any load',
+    description:
+      'the in-memory log stays within a small multiple of `raft.snapshot…Bytes` under any load',
   },
   'own-directory': {
     section: 'Raft Figure 2 (persistent state)',
-    says: "no node starts on a copy of another node's directory",
+    description: "no node starts on a copy of another node's directory",
   },
   'lease-exclusive': {
     section: 'thesis §6.4.1',
-    says: 'no leader serves a lease read after another leader was elected in a later term',
+    description: 'no leader serves a lease read after another leader was elected in a later term',
   },
   'node-failed': {
     section: "the node's own assertions",
-    says: 'a node exits only if its disk failed or was damaged',
+    description: 'a node exits only if its disk failed or was damaged',
   },
 };
 

@@ -13,7 +13,8 @@ test('receiving a damaged snapshot without any disk damage violates sent-snapsho
   const told = new ToldCluster(3);
   damaged(told);
   expect(told.broken).toBe(
-    'sent-snapshot-is-whole: n2 received a damaged snapshot up to entry 1 of term 1, though ' + 'no disk was damaged (wrong checksum)',
+    'sent-snapshot-is-whole: n2 received a damaged snapshot up to entry 1 of term 1, though ' +
+      'no disk was damaged (wrong checksum)',
   );
 });
 

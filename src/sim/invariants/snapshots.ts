@@ -67,7 +67,8 @@ export function makeSnapshotSafety(
         const held = disk.snapshot?.index ?? 0;
         if (base === undefined || base.index <= held) continue;
         const sentence =
-          `${node} compacts its log up to ${named(base)}, but its disk has ` + `${held === 0 ? 'no snapshot' : `a snapshot up to ${held} only`}`;
+          `${node} compacts its log up to ${named(base)}, but its disk has ` +
+          `${held === 0 ? 'no snapshot' : `a snapshot up to ${held} only`}`;
         report('compacted-behind-snapshot', [node], sentence);
       }
     },
@@ -92,7 +93,8 @@ export function makeSnapshotSafety(
         case 'damaged': {
           if (isAnyDamaged) return;
           const sentence =
-            `${view.node} received a damaged snapshot up to ${named(event.last)}, though no ` + `disk was damaged (${event.why})`;
+            `${view.node} received a damaged snapshot up to ${named(event.last)}, though no ` +
+            `disk was damaged (${event.why})`;
           return report('sent-snapshot-is-whole', [view.node], sentence);
         }
         case 'begun':
@@ -115,7 +117,8 @@ export function makeSnapshotSafety(
       if (configuration !== undefined && hasSameMembers(configuration, inForce)) return;
       const names = configuration === undefined ? 'no members' : members(configuration).join(' ');
       const sentence =
-        `${view.node} installs a snapshot up to ${named(last)} with ${names}, but the members ` + `at that index are ${members(inForce).join(' ')}`;
+        `${view.node} installs a snapshot up to ${named(last)} with ${names}, but the members ` +
+        `at that index are ${members(inForce).join(' ')}`;
       report('snapshot-is-the-state', [view.node], sentence);
     },
   };

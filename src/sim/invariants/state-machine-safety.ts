@@ -55,7 +55,8 @@ export function appliedSafety(
   const { node, log, applied, commitIndex } = view;
   view.applied = entry.index;
   if (entry.index !== applied + 1) {
-    const order = entry.index <= applied ? 'repeated or out of order' : 'skipping the entries in between';
+    const order =
+      entry.index <= applied ? 'repeated or out of order' : 'skipping the entries in between';
     const sentence = `${node} applied ${named(entry)} after index ${applied}, ${order}`;
     report('applied-never-back', [node], sentence);
   } else if (entry.index > commitIndex) {
@@ -64,7 +65,8 @@ export function appliedSafety(
   } else if (log.at(entry.index) !== entry) {
     const there = log.termAt(entry.index);
     const sentence =
-      `${node} applied ${named(entry)}, but its log has ` + `${there === undefined ? 'nothing' : `an entry of term ${there}`} at that index`;
+      `${node} applied ${named(entry)}, but its log has ` +
+      `${there === undefined ? 'nothing' : `an entry of term ${there}`} at that index`;
     report('state-machine-safety', [node], sentence);
   } else {
     const before = committed.at(entry.index);

@@ -76,7 +76,8 @@ function mustBeAlike(report: Report, index: number, first: First, second: First)
   const isSame = before.isRepeated === now.isRepeated && show(before.result) === show(now.result);
   if (isSame) return;
   const sentence =
-    `entry ${index} returned ${show(now.result)} at ${second.node}, but ` + `${show(before.result)} at ${first.node}`;
+    `entry ${index} returned ${show(now.result)} at ${second.node}, but ` +
+    `${show(before.result)} at ${first.node}`;
   report('applied-alike', [first.node, second.node], sentence);
 }
 
@@ -98,10 +99,15 @@ function onceInSession(
     const sentence = `${name} took effect at index ${effect.index}, and at ${index} again`;
     report('session-once', [node], sentence);
   } else if (effect === undefined) {
-    report('session-once', [node], `entry ${index} was treated as a duplicate, but has no original`);
+    report(
+      'session-once',
+      [node],
+      `entry ${index} was treated as a duplicate, but has no original`,
+    );
   } else if (show(effect.result) !== show(result)) {
     const sentence =
-      `entry ${index} returns ${show(result)} for ${name}, which took effect at index ` + `${effect.index}: ${show(effect.result)}`;
+      `entry ${index} returns ${show(result)} for ${name}, which took effect at index ` +
+      `${effect.index}: ${show(effect.result)}`;
     report('session-once', [node], sentence);
   }
 }

@@ -19,7 +19,8 @@ export function syncedFoundAgain(report: Report, view: NodeView, restored: Resto
   const { votedFor } = hard;
   if (hardState.term === hard.term && votedFor !== undefined && hardState.votedFor !== votedFor) {
     const sentence =
-      `${node} synced its vote for ${votedFor} in term ${hard.term} but recovered a vote for ` + `${hardState.votedFor ?? 'nobody'}`;
+      `${node} synced its vote for ${votedFor} in term ${hard.term} but recovered a vote for ` +
+      `${hardState.votedFor ?? 'nobody'}`;
     return report('vote-kept', [node], sentence);
   }
   for (let index = Math.max(log.base.index, base.index) + 1; index <= log.lastIndex; index++) {
@@ -31,6 +32,8 @@ export function syncedFoundAgain(report: Report, view: NodeView, restored: Resto
     return report('synced-found-again', [node], sentence);
   }
   const sentence =
-    `${node} recovered term ${hardState.term} and a log up to index ` + `${base.index + entries.length}, which it never wrote (synced: term ${hard.term}, index ` + `${log.lastIndex})`;
+    `${node} recovered term ${hardState.term} and a log up to index ` +
+    `${base.index + entries.length}, which it never wrote (synced: term ${hard.term}, index ` +
+    `${log.lastIndex})`;
   report('synced-found-again', [node], sentence);
 }

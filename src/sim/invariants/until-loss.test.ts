@@ -42,7 +42,5 @@ test('with lazy fsync, losing synced data or refusing to start is still a violat
   const refusing = written();
   failPower(refusing, 'n2');
   refusing.stop('n2', { type: 'refused', error: new Error('damage') });
-  expect(refusing.broken).toContain(
-    'node-failed: n2 refused to start',
-  );
+  expect(refusing.broken).toContain('node-failed: n2 refused to start');
 });

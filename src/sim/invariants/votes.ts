@@ -63,7 +63,8 @@ export function voteIsOnDisk(
   if (voter === undefined || voter.mayHaveVotedFor(candidate, message.term)) return;
   const { term, votedFor } = voter.disk.hard;
   const sentence =
-    `${candidate} received the vote of ${voter.node} in term ${message.term}, but the disk of ` + `${voter.node} holds term ${term} with a vote for ${votedFor ?? nobody}`;
+    `${candidate} received the vote of ${voter.node} in term ${message.term}, but the disk of ` +
+    `${voter.node} holds term ${term} with a vote for ${votedFor ?? nobody}`;
   report('vote-kept', [voter.node, candidate], sentence);
 }
 
@@ -81,7 +82,8 @@ export function ownVoteIsOnDisk(
   if (candidate.mayHaveVotedFor(node, message.term)) return;
   const { term, votedFor } = disk.hard;
   const sentence =
-    `${node} requested votes in term ${message.term}, but its disk holds term ${term} with a ` + `vote for ${votedFor ?? nobody}`;
+    `${node} requested votes in term ${message.term}, but its disk holds term ${term} with a ` +
+    `vote for ${votedFor ?? nobody}`;
   report('vote-kept', [node], sentence);
 }
 

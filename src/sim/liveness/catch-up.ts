@@ -109,7 +109,8 @@ async function watch(
     invariant: 'liveness-catch-up',
     section: 'Raft §7',
     sentence:
-      `${behind} restarted and needs compacted entries, but received no snapshot from ` + `${leader} within ${seconds(boundNs)} (${standings(cluster)})`,
+      `${behind} restarted and needs compacted entries, but received no snapshot from ` +
+      `${leader} within ${seconds(boundNs)} (${standings(cluster)})`,
     atNs: sim.now(),
     nodes: [nodeId(behind), leader],
   });
@@ -141,7 +142,8 @@ async function read(sim: Simulation, cluster: SimCluster, at: Name, work: Work):
       invariant: 'liveness-refusal',
       section: 'thesis §6.4; RATIS-2511',
       sentence:
-        `${at} is receiving a snapshot and blocked a read for ${seconds(boundNs)}, although ` + 'other nodes could have served it',
+        `${at} is receiving a snapshot and blocked a read for ${seconds(boundNs)}, although ` +
+        'other nodes could have served it',
       atNs: sim.now(),
       nodes: [nodeId(at)],
     });

@@ -61,9 +61,7 @@ test('a cluster that commits nothing violates liveness-progress (§5.3)', async 
   ).rejects.toMatchObject({
     violation: {
       invariant: 'liveness-progress',
-      sentence: expect.stringMatching(
-        /^n\d leads.* committed 0 of/,
-      ),
+      sentence: expect.stringMatching(/^n\d leads.* committed 0 of/),
     },
   });
 });
@@ -97,7 +95,9 @@ test('liveness bounds grow with narrow election timeouts, clock drift, restart t
   expect(grown({ node: narrow }).leaderNs, 'more split votes').toBeGreaterThan(bounds.leaderNs);
   expect(grown({ driftPpmMax: 100_000 }).leaderNs).toBeGreaterThan(bounds.leaderNs);
   expect(grown({ restartNs: ms(1, 5000) }).leaderNs).toBeGreaterThan(bounds.leaderNs);
-  expect(grown({}, 5000).progressNs, 'more entries to replicate').toBeGreaterThan(bounds.progressNs);
+  expect(grown({}, 5000).progressNs, 'more entries to replicate').toBeGreaterThan(
+    bounds.progressNs,
+  );
   expect(bounds.leaderNs).toBeLessThan(60 * SECOND);
   expect(bounds.progressNs).toBeLessThan(60 * SECOND);
 });

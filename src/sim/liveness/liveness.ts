@@ -184,7 +184,9 @@ function stuck(
     invariant: 'liveness-progress',
     section: 'Raft §5.3, §5.4.2, §8',
     sentence:
-      `${leader ?? 'no node'} leads, but none of ${asked} commands was committed and ` + `acknowledged within ${seconds(boundNs)}, ${seconds(atNs - healedNs)} after the last ` + `heal (${standings(cluster)})`,
+      `${leader ?? 'no node'} leads, but none of ${asked} commands was committed and ` +
+      `acknowledged within ${seconds(boundNs)}, ${seconds(atNs - healedNs)} after the last ` +
+      `heal (${standings(cluster)})`,
     atNs,
     nodes: ids(cluster.nodes),
   };

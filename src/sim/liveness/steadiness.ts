@@ -41,7 +41,8 @@ export async function proveSteadiness(
     invariant: 'liveness-steady',
     section: 'thesis §4.2.3, §6.2, §9.6',
     sentence:
-      `${before.node} led term ${before.term}, but after ${(forNs / 1e9).toFixed(1)} s ` + `without faults ${now} (${standings(cluster)})`,
+      `${before.node} led term ${before.term}, but after ${(forNs / 1e9).toFixed(1)} s ` +
+      `without faults ${now} (${standings(cluster)})`,
     atNs: sim.now(),
     nodes: [before.node],
   });

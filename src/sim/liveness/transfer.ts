@@ -121,7 +121,9 @@ async function watch(
         invariant: 'liveness-hand-over',
         section: 'thesis §3.10, §4.2.2',
         sentence:
-          `${leader} gave up its leadership under load, and there was no leader for ` + `${(boundNs / SECOND).toFixed(3)} s, as if no transfer had taken place ` + `(${standings(cluster)})`,
+          `${leader} gave up its leadership under load, and there was no leader for ` +
+          `${(boundNs / SECOND).toFixed(3)} s, as if no transfer had taken place ` +
+          `(${standings(cluster)})`,
         atNs: sim.now(),
         nodes: [leader],
       });

@@ -126,11 +126,11 @@ test('a seed produces the same events and trace regardless of the order in which
 
 const TRACED = { seed: '5', constraints: { simTimeNs: 15 * SECOND } };
 
-async function traceOf(breathe?: () => Promise<void>): Promise<string> {
+async function traceOf(yieldToEventLoop?: () => Promise<void>): Promise<string> {
   const lines: string[] = [];
   const traces: Trace[] = [];
   const { violation } = await runSeed(TRACED.seed, TRACED.constraints, {
-    breathe,
+    yieldToEventLoop,
     observe: (sim) => {
       const nodes = nodesOf(drawScenario(TRACED.seed, TRACED.constraints)).map(nodeId);
       const sink = (line: string): void => void lines.push(line);

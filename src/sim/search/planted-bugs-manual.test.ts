@@ -88,8 +88,6 @@ function rowOf({ name, clientSees, source, seenWith }: Defect): readonly string[
   ];
 }
 
-
-
 test('the correct node passes the scenario that exposes forget-vote', async () => {
   expect((await runScenario(FORGET_VOTE)).violation).toBeUndefined();
 });

@@ -55,7 +55,7 @@ export interface ScenarioOptions {
   /** The run throws if it needs more events than this. */
   readonly eventsMax?: number;
   /** Called every few thousand events to yield to the event loop. It may throw to abort the run. */
-  readonly breathe?: (() => Promise<void>) | undefined;
+  readonly yieldToEventLoop?: (() => Promise<void>) | undefined;
   /** Called periodically with the simulated time. */
   readonly onProgress?: (simulatedNs: number) => void;
 }
@@ -133,7 +133,7 @@ export async function runScenario(
   const broken = await sim
     .drive(play({ sim, cluster, scenario, observer, history, injected, began, hasLost, options }), {
       eventsMax,
-      breathe: options.breathe,
+      yieldToEventLoop: options.yieldToEventLoop,
     })
     .then(
       () => undefined,

@@ -9,9 +9,9 @@ const PAGE = join(import.meta.dirname, '../../../docs/simulator.md');
 test('the invariant table in docs/simulator.md matches the code (vitest -u updates it)', async () => {
   const invariants = table([
     ['invariant', 'what must hold', 'source'],
-    ...Object.entries(INVARIANTS).map(([name, { says, section }]) => [
+    ...Object.entries(INVARIANTS).map(([name, { description, section }]) => [
       `\`${name}\``,
-      says,
+      description,
       section,
     ]),
   ]);

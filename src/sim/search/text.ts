@@ -8,6 +8,8 @@ import type {
   Shrunk,
 } from './index.ts';
 import { formatDuration, formatInstant, SECOND } from '../../lib/duration.ts';
+import { formatPercent, plural } from '../../lib/text.ts';
+import { formatTable } from '../../report/text/table.ts';
 import type { Defect } from '../../raft/defects/index.ts';
 import type { LivenessFigures } from '../liveness/liveness.ts';
 import type { Violation } from '../violation.ts';
@@ -89,16 +91,12 @@ export function describeFailure(told: ToldFailure): string {
 
 function describeSize({ nodes, faults, operations, events, simulatedNs }: ScheduleSize): string {
   const counts = [
-    counted(nodes, 'node'),
-    counted(faults, 'fault'),
-    counted(operations, 'operation'),
-    counted(events, 'event'),
+    plural(nodes, 'node'),
+    plural(faults, 'fault'),
+    plural(operations, 'operation'),
+    plural(events, 'event'),
   ];
   return `${counts.join(', ')}, ${formatDuration(simulatedNs)}`;
-}
-
-function counted(count: number, what: string): string {
-  return `${count} ${what}${count === 1 ? '' : 's'}`;
 }
 
 /** The most counter names to print. The JSON output lists all of them. */
@@ -138,11 +136,15 @@ export function describeHunt(
   if (isClean) {
     const failed = liveness.failedRequests / Math.max(1, liveness.requests);
     lines.push(
-      `liveness  ${liveness.elections} elections, ${liveness.needlessElections} of them ` + `needless; ${formatPercent(failed, 1)} of requests failed; at most ` + `${formatDuration(liveness.leaderlessNsMax)} without a leader while a quorum was ` + 'connected',
+      `liveness  ${liveness.elections} elections, ${liveness.needlessElections} of them ` +
+        `needless; ${formatPercent(failed, 1)} of requests failed; at most ` +
+        `${formatDuration(liveness.leaderlessNsMax)} without a leader while a quorum was ` +
+        'connected',
       describeCoverage(result, zero),
     );
   }
-  if (undecided > 0) lines.push(`UNKNOWN  the history check gave up on ${plural(undecided, 'key')}`);
+  if (undecided > 0)
+    lines.push(`UNKNOWN  the history check gave up on ${plural(undecided, 'key')}`);
   if (result.isInterrupted) {
     lines.push('interrupted: unfinished seeds are not counted');
   }
@@ -196,11 +198,9 @@ export function defectRow(
 
 /** Formats a size as `2 faults, 5 operations, 318 events`. */
 function sizeText({ faults, operations, events }: ScheduleSize): string {
-  return [
-    counted(faults, 'fault'),
-    counted(operations, 'operation'),
-    counted(events, 'event'),
-  ].join(', ');
+  return [plural(faults, 'fault'), plural(operations, 'operation'), plural(events, 'event')].join(
+    ', ',
+  );
 }
 
 /** Formats a table of the planted bugs, with the invariant that found each and the search cost. */
@@ -218,18 +218,7 @@ export function defectsTable(found: readonly FoundDefect[]): string {
       one.source,
     ]),
   ];
-  const widths = (rows[0] ?? []).map((_, column) =>
-    Math.max(...rows.map((row) => row[column]?.length ?? 0)),
-  );
-  return rows
-    .map(
-      (row) =>
-        `${row
-          .map((cell, i) => cell.padEnd(widths[i] ?? 0))
-          .join('  ')
-          .trimEnd()}\n`,
-    )
-    .join('');
+  return `${formatTable(rows).join('\n')}\n`;
 }
 
 /** The output of `gong sim --seeds … --json`. Durations are in nanoseconds. */

@@ -217,7 +217,8 @@ export class WalLives {
     const isRemoved = base !== undefined && this.#random.integer(0, 3) > 0;
     wal.persist(records, () => {
       if (this.#isDown) throw new WalBroken('the WAL reported durability to a dead process');
-      if (number !== this.#durable + 1) throw new WalBroken('the WAL reported durability out of order');
+      if (number !== this.#durable + 1)
+        throw new WalBroken('the WAL reported durability out of order');
       this.#durable = number;
       if (isRemoved) wal.removeBehind(base.index);
     });

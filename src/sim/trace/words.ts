@@ -1,3 +1,4 @@
+import { errorMessage } from '../../lib/text.ts';
 import { assertNever } from '../../lib/assert.ts';
 import type {
   Entry,
@@ -307,8 +308,6 @@ export function stop(what: Stop): string {
       return assertNever(what);
   }
 }
-
-
 
 /** Formats distinct node names as `n1 n2`, in the given order. */
 export function names(nodes: readonly NodeId[]): string {

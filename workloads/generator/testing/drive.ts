@@ -61,7 +61,8 @@ class Driving {
     const { max = 10_000 } = this.#options;
     for (let silent = 0; this.#operations.length < max;) {
       const before = this.#operations.length;
-      if (this.#pollClients() === 'done') return { operations: this.#operations, isExhausted: true };
+      if (this.#pollClients() === 'done')
+        return { operations: this.#operations, isExhausted: true };
       const nextNs = Math.min(...this.#states.map(wakesNs));
       if (nextNs < Infinity) {
         this.#nowNs = nextNs;

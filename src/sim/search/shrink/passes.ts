@@ -121,7 +121,12 @@ function* nameOperations(best: () => Failing): Generator<Candidate, void, boolea
   const load = { ...scenario.load, operations };
   // This removes nothing by itself, but it enables later passes and is worth trying with other
   // seeds.
-  yield { what: 'scripted operations', scenario: { ...scenario, load }, isSimpler: true, share: 0.5 };
+  yield {
+    what: 'scripted operations',
+    scenario: { ...scenario, load },
+    isSimpler: true,
+    share: 0.5,
+  };
 }
 
 function* fewerOperations(best: () => Failing): Generator<Candidate, void, boolean> {

@@ -148,19 +148,22 @@ async function failing(
 /** The planted bugs that a few seconds of simulated time expose. */
 const QUICK = ['vote-twice', 'acknowledge-before-fsync', 'truncate-on-old-append'];
 
-test.each(QUICK)('shrinking reduces the failing schedule of %s to at most a quarter', async (defect) => {
-  const { scenario, violation } = await failing(defect);
-  const { before, after, result, ...shrunk } = await shrink(scenario, violation, { defect });
-  expect(result.violation?.invariant).toBe(violation.invariant);
-  const entries = before.faults + before.operations;
-  expect(after.faults + after.operations).toBeLessThanOrEqual(entries / 4);
-  expect(after.events).toBeLessThanOrEqual(before.events / 4);
-  // The shrunk scenario reproduces the same run, and passes without the bug.
-  const again = await runScenario(shrunk.scenario, planted(defect));
-  expect(again.violation).toEqual(result.violation);
-  expect(again.events).toBe(after.events);
-  expect((await runScenario(shrunk.scenario)).violation).toBeUndefined();
-});
+test.each(QUICK)(
+  'shrinking reduces the failing schedule of %s to at most a quarter',
+  async (defect) => {
+    const { scenario, violation } = await failing(defect);
+    const { before, after, result, ...shrunk } = await shrink(scenario, violation, { defect });
+    expect(result.violation?.invariant).toBe(violation.invariant);
+    const entries = before.faults + before.operations;
+    expect(after.faults + after.operations).toBeLessThanOrEqual(entries / 4);
+    expect(after.events).toBeLessThanOrEqual(before.events / 4);
+    // The shrunk scenario reproduces the same run, and passes without the bug.
+    const again = await runScenario(shrunk.scenario, planted(defect));
+    expect(again.violation).toEqual(result.violation);
+    expect(again.events).toBe(after.events);
+    expect((await runScenario(shrunk.scenario)).violation).toBeUndefined();
+  },
+);
 
 test('shrinking is deterministic', async () => {
   const { scenario, violation } = await failing('vote-twice');

@@ -46,7 +46,7 @@ export interface ShrinkOptions {
   /**
    * Called before and during each run to yield to the event loop. It may throw to abort the run.
    */
-  readonly breathe?: (() => Promise<void>) | undefined;
+  readonly yieldToEventLoop?: (() => Promise<void>) | undefined;
   readonly onProgress?: ((progress: ShrinkProgress) => void) | undefined;
   /** Replaces `runScenario`. It must throw if the scenario cannot run or exceeds `eventsMax`. */
   readonly run?: ((scenario: Scenario, eventsMax: number) => Promise<ScenarioResult>) | undefined;
@@ -92,13 +92,13 @@ export async function shrink(
   violation: Violation,
   options: ShrinkOptions = {},
 ): Promise<Shrunk> {
-  const { defect, breathe } = options;
+  const { defect, yieldToEventLoop } = options;
   const { invariant } = violation;
   const isHistoryDecided = invariant === LINEARIZABILITY;
   const run: Run =
     options.run ??
     ((one, eventsMax) =>
-      runScenario(one, { ...planted(defect), isHistoryDecided, eventsMax, breathe }));
+      runScenario(one, { ...planted(defect), isHistoryDecided, eventsMax, yieldToEventLoop }));
   const result = await run(scenario, Infinity);
   assert(result.violation?.invariant === invariant, `the scenario violates ${invariant}`);
   const search = new Search({ scenario, result }, invariant, { ...options, run });
@@ -218,12 +218,12 @@ class Search {
   }
 
   async #failing(scenario: Scenario): Promise<Failing | undefined> {
-    const { onProgress, breathe } = this.#options;
+    const { onProgress, yieldToEventLoop } = this.#options;
     const eventsMax = EVENTS_SLACK + Math.ceil(this.best.result.events * TOLERANCE);
     this.tried += 1;
     let result: ScenarioResult;
     try {
-      await breathe?.();
+      await yieldToEventLoop?.();
       result = await this.#run(scenario, eventsMax);
     } catch {
       // A candidate that cannot run or exceeds the event limit is rejected.

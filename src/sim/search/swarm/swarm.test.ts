@@ -76,23 +76,26 @@ test('the number of fault families per seed ranges from none to all', () => {
   for (const count of [0, 1, 2, 5, most]) expect(counts, String(count)).toContain(count);
 });
 
-test.each([10, 60, 600])('faults are spread over the entire %i s of a run and end within it', (seconds) => {
-  const durationNs = seconds * SECOND;
-  const began: number[] = [];
-  for (const { faults, nodes } of drawn(200, { simTimeNs: durationNs })) {
-    for (const { atNs, durationNs: lastsNs, what } of faults) {
-      expect(atNs + lastsNs).toBeLessThanOrEqual(durationNs);
-      began.push(atNs);
-      if (what.type !== 'nemesis') continue;
-      const shape = nemeses.get(what.kind)?.shapes.find((one) => one.shape === what.shape);
-      expect(shape?.nodesMin).toBeLessThanOrEqual(nodes);
+test.each([10, 60, 600])(
+  'faults are spread over the entire %i s of a run and end within it',
+  (seconds) => {
+    const durationNs = seconds * SECOND;
+    const began: number[] = [];
+    for (const { faults, nodes } of drawn(200, { simTimeNs: durationNs })) {
+      for (const { atNs, durationNs: lastsNs, what } of faults) {
+        expect(atNs + lastsNs).toBeLessThanOrEqual(durationNs);
+        began.push(atNs);
+        if (what.type !== 'nemesis') continue;
+        const shape = nemeses.get(what.kind)?.shapes.find((one) => one.shape === what.shape);
+        expect(shape?.nodesMin).toBeLessThanOrEqual(nodes);
+      }
     }
-  }
-  for (const quarter of [0, 1, 2, 3]) {
-    const count = began.filter((atNs) => Math.floor((4 * atNs) / durationNs) === quarter).length;
-    expect(count / began.length).toBeGreaterThan(0.15);
-  }
-});
+    for (const quarter of [0, 1, 2, 3]) {
+      const count = began.filter((atNs) => Math.floor((4 * atNs) / durationNs) === quarter).length;
+      expect(count / began.length).toBeGreaterThan(0.15);
+    }
+  },
+);
 
 test('drawn election timeouts exceed the heartbeat interval plus the broadcast time (Raft §5.6)', () => {
   for (const { profile } of drawn(300)) {
