@@ -74,7 +74,7 @@ export function describeFailure(told: ToldFailure): string {
     `BROKEN  ${violation.invariant} (${violation.section})`,
     `  ${violation.sentence}`,
     `  at ${formatInstant(violation.atNs)} of simulated time`,
-    `  reproduce ${again}`,
+    `reproduce ${again}`,
   ];
   if (shrunk !== undefined) {
     lines.push(
