@@ -12,7 +12,7 @@ import {
   drawScenario,
   readScenarioFile,
   type Scenario,
-  scenarioOf,
+  validateScenario,
 } from '../../sim/search/index.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { makeRandom } from '../../lib/prng.ts';
@@ -39,7 +39,7 @@ export function readSimSchedule(file: string): Scenario {
   const ends = faults.map(({ atNs, durationNs }) => atNs + durationNs + RECOVERY_NS);
   const simTimeNs = Math.max(recordedNs, ...ends);
   const drawn = drawScenario(SEED, { nodes: nodesNamed(faults), simTimeNs });
-  return scenarioOf(file, {
+  return validateScenario(file, {
     ...drawn,
     faults: faults.map((fault, i) => ({
       atNs: fault.atNs,

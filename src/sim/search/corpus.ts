@@ -1,13 +1,14 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { z } from 'zod';
 import { DEFECTS } from '../../raft/defects/index.ts';
 import { INVARIANTS } from '../invariants/report.ts';
 import type { Violation } from '../violation.ts';
 import { runScenario, type ScenarioResult } from './run-scenario.ts';
 import type { Scenario } from './scenario.ts';
-import { readJsonFile, readScenario } from './scenario-file.ts';
-import { oneOf, orNull, record, text, whole } from './typed-json.ts';
+import { readJsonFile } from './scenario-file.ts';
+import { scenarioSchema } from './scenario-schema.ts';
 
 /** A regression scenario that once failed and must pass on the correct node. */
 export interface CorpusEntry {
@@ -27,14 +28,13 @@ export interface CorpusEntry {
 }
 
 const DIRECTORY = fileURLToPath(new URL('./corpus/', import.meta.url));
-const SCHEMA = 1;
 
-const entry = record<Omit<CorpusEntry, 'name'> & { readonly schema: number }>({
-  schema: whole(SCHEMA, SCHEMA),
-  about: text,
-  foundIn: text,
-  defect: orNull(oneOf([...DEFECTS.keys()])),
-  finds: oneOf([
+const entrySchema = z.strictObject({
+  schema: z.literal(1),
+  about: z.string(),
+  foundIn: z.string(),
+  defect: z.enum([...DEFECTS.keys()]).nullable(),
+  finds: z.enum([
     ...Object.keys(INVARIANTS),
     'linearizability',
     'liveness-leader',
@@ -44,7 +44,7 @@ const entry = record<Omit<CorpusEntry, 'name'> & { readonly schema: number }>({
     'liveness-catch-up',
     'liveness-refusal',
   ]),
-  scenario: readScenario,
+  scenario: scenarioSchema,
 });
 
 /**
@@ -55,7 +55,7 @@ const entry = record<Omit<CorpusEntry, 'name'> & { readonly schema: number }>({
 export function readCorpus(directory: string = DIRECTORY): readonly CorpusEntry[] {
   const files = readdirSync(directory).filter((file) => file.endsWith('.json'));
   return files.toSorted().map((file) => {
-    const { schema: _, ...read } = readJsonFile(join(directory, file), entry);
+    const { schema: _, ...read } = readJsonFile(join(directory, file), entrySchema);
     return { name: file.slice(0, -'.json'.length), ...read };
   });
 }

@@ -22,7 +22,7 @@ export {
   type ScenarioLoad,
   type ScheduledFault,
 } from './scenario.ts';
-export { readScenarioFile, scenarioJson, scenarioOf } from './scenario-file.ts';
+export { readScenarioFile, scenarioJson, validateScenario } from './scenario-file.ts';
 export {
   type ScheduleSize,
   shrink,

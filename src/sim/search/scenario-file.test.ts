@@ -3,7 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { SECOND } from '../../lib/duration.ts';
-import { readScenario, readScenarioFile, scenarioJson } from './scenario-file.ts';
+import { readScenarioFile, scenarioJson } from './scenario-file.ts';
+import { scenarioSchema } from './scenario-schema.ts';
 import { drawScenario } from './swarm/swarm.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'gong-scenario-'));
@@ -15,114 +16,141 @@ function file(content: string): string {
   return path;
 }
 
-type Loose = Record<string, unknown> & { faults: Record<string, unknown>[] };
+type UntypedScenario = Record<string, unknown> & { faults: Record<string, unknown>[] };
 
-/** A scenario of three nodes with one fault, as loose as a file. */
-function loose(change: (scenario: Loose) => void): string {
+/** Returns the JSON of a three-node scenario with one fault, after applying `change`. */
+function editedJson(change: (scenario: UntypedScenario) => void): string {
   const drawn = drawScenario('1', { nodes: 3, simTimeNs: SECOND });
   const what = { type: 'nemesis', kind: 'kill', shape: 'one' };
   const faults = [{ atNs: 0, durationNs: 1, seed: 'a', what }];
-  const scenario = structuredClone({ ...scenarioJson(drawn), faults }) as unknown as Loose;
+  const scenario = structuredClone({
+    ...scenarioJson(drawn),
+    faults,
+  }) as unknown as UntypedScenario;
   change(scenario);
   return JSON.stringify(scenario);
 }
 
-test('whatever the swarm draws can be written down and read again', () => {
+test('every drawn scenario survives a JSON round trip', () => {
   for (let seed = 0; seed < 300; seed++) {
     const drawn = drawScenario(String(seed));
     const written = JSON.stringify(scenarioJson(drawn));
-    expect(readScenario(JSON.parse(written), '')).toEqual(drawn);
+    expect(scenarioSchema.parse(JSON.parse(written))).toEqual(drawn);
   }
 });
 
-test('a fault may name its victims', () => {
+test('a fault in a scenario file may pin its victims', () => {
   const pinned = { victims: ['n1'], value: { nodes: ['n1'] } };
   const path = file(
-    loose(({ faults: [fault] }) => Object.assign(fault?.['what'] ?? {}, { pinned })),
+    editedJson(({ faults: [fault] }) => Object.assign(fault?.['what'] ?? {}, { pinned })),
   );
   expect(readScenarioFile(path).faults[0]?.what).toMatchObject({ pinned });
 });
 
-const what = (change: object) => (scenario: Loose) => {
+const what = (change: object) => (scenario: UntypedScenario) => {
   Object.assign(scenario.faults[0]?.['what'] ?? {}, change);
 };
 
-test.each<[string, string, RegExp, RegExp]>([
-  ['no JSON', '{', /^.*scenario\.json is/, /JSON/],
-  ['a list', '[]', /json is/, /"schema" is missing/],
-  ['another version', loose((one) => (one['schema'] = 2)), /json is/, /"schema" is 2.*reads 1/],
-  ['a missing field', loose((one) => delete one['nodes']), /, nodes is/, /missing/],
-  ['a mistyped field', loose((one) => (one['node'] = 3)), /, node is/, /no such field.*nodes/],
-  ['too many nodes', loose((one) => (one['nodes'] = 9)), /, nodes is/, /9 .* from 1 to 7/],
+const simFault = (fault: object) => (scenario: UntypedScenario) => {
+  scenario.faults.push({ atNs: 0, durationNs: 1, seed: 'b', what: { type: 'sim', fault } });
+};
+const cut = (links: object) => simFault({ type: 'network', links, trouble: { type: 'cut' } });
+const reversedLatency = { latency: { minNs: 2, maxNs: 1 } };
+const SIM_FAULT = 'faults[1].what.fault';
+
+test.each<[string, string, string, RegExp]>([
+  ['invalid JSON', '{', '', /JSON/],
+  ['a list instead of an object', '[]', '', /expected object/],
+  ['another version', editedJson((one) => (one['schema'] = 2)), 'schema', /schema 1.*2/],
+  ['a missing field', editedJson((one) => delete one['nodes']), 'nodes', /missing/],
+  ['a mistyped field', editedJson((one) => (one['node'] = 3)), 'node', /no such field/],
+  ['too many nodes', editedJson((one) => (one['nodes'] = 1e15)), 'nodes', /7.*1000000000000000/],
   [
-    'a range the wrong way round',
-    loose((one) => Object.assign(one['profile'] ?? {}, { latency: { minNs: 2, maxNs: 1 } })),
-    /, profile\.latency is/,
-    /minNs is more than its maxNs/,
+    'a reversed range',
+    editedJson((one) => Object.assign(one['profile'] ?? {}, reversedLatency)),
+    'profile.latency',
+    /minNs.*maxNs/,
+  ],
+  ['an empty fault', editedJson(({ faults }) => faults.push({})), 'faults[1].atNs', /missing/],
+  [
+    'an unknown fault type',
+    editedJson(what({ type: 'magic' })),
+    'faults[0].what.type',
+    /nemesis.*"magic"/,
   ],
   [
-    'a fault that is none',
-    loose(({ faults }) => faults.push({})),
-    /, faults\[1\]\.atNs is/,
+    'an unknown kind',
+    editedJson(what({ kind: 'flood' })),
+    'faults[0].what.kind',
+    /partition.*"flood"/,
+  ],
+  ['an exec fault', editedJson(what({ kind: 'exec' })), 'faults[0].what.kind', /"exec"/],
+  ['an unknown shape', editedJson(what({ shape: 'two' })), 'faults[0].what.shape', /leader.*"two"/],
+  [
+    'too few nodes for a shape',
+    editedJson(what({ kind: 'partition', shape: 'ring' })),
+    'faults[0].what',
+    /4 nodes.*3/,
+  ],
+  [
+    'an incomplete membership change',
+    editedJson(simFault({ type: 'membership', aim: { type: 'add' }, isUndone: false })),
+    `${SIM_FAULT}.aim.count`,
     /missing/,
   ],
-  ['an unknown sort', loose(what({ type: 'magic' })), /what\.type is/, /"magic" is none of/],
-  ['an unknown kind', loose(what({ kind: 'flood' })), /what\.kind is/, /"flood".*partition/],
-  ['a script', loose(what({ kind: 'exec' })), /what\.kind is/, /"exec" is none of/],
-  ['an unknown shape', loose(what({ shape: 'two' })), /what\.shape is/, /"two".*leader/],
+  ['a non-numeric spare count', editedJson((one) => (one['spares'] = 'n4')), 'spares', /"n4"/],
   [
-    'a shape that needs more nodes',
-    loose(what({ kind: 'partition', shape: 'ring' })),
-    /faults\[0\]\.what is/,
-    /needs 4 nodes, there are 3/,
+    'an unknown voter',
+    editedJson(
+      simFault({ type: 'membership', aim: { type: 'set', voters: ['n9'] }, isUndone: false }),
+    ),
+    SIM_FAULT,
+    /n9/,
+  ],
+  ['an invalid link count', editedJson(cut({ count: 'x' })), `${SIM_FAULT}.links.count`, /"x"/],
+  [
+    'an invalid node name',
+    editedJson(cut({ of: ['n1', 2], direction: 'sent' })),
+    `${SIM_FAULT}.links.of[1]`,
+    /string/,
   ],
   [
-    'a change of the members that is none',
-    loose(what({ type: 'sim', fault: { type: 'membership', aim: { type: 'add' }, isUndone: 1 } })),
-    /what\.(kind|fault\.aim\.count) is/,
-    /no such field|missing/,
-  ],
-  ['spares that are no number', loose((one) => (one['spares'] = 'n4')), /, spares is/, /"n4"/],
-  [
-    'a member that is not there',
-    loose(({ faults }) => {
-      const aim = { type: 'set', voters: ['n1', 'n9'] };
-      const fault = { type: 'membership', aim, isUndone: false };
-      faults.push({ atNs: 0, durationNs: 1, seed: 'b', what: { type: 'sim', fault } });
-    }),
-    /faults\[1\]\.what\.fault is/,
-    /no node n9/,
+    'an unknown victim',
+    editedJson(what({ pinned: { victims: ['n4'], value: null } })),
+    'faults[0].what.pinned',
+    /n4/,
   ],
   [
-    'a stranger',
-    loose(what({ pinned: { victims: ['n4'], value: null } })),
-    /what\.pinned is/,
-    /no node n4/,
+    'no pinned value',
+    editedJson(what({ pinned: { victims: ['n1'] } })),
+    'faults[0].what.pinned.value',
+    /missing/,
   ],
   [
-    'a value that names no links',
-    loose(what({ kind: 'partition', pinned: { victims: ['n1'], value: {} } })),
-    /pinned\.value is/,
+    'a partition without links',
+    editedJson(what({ kind: 'partition', pinned: { victims: ['n1'], value: {} } })),
+    'faults[0].what.pinned.value',
     /"groups"/,
   ],
-])('%s is refused, with its place and why', (_, content, place, why) => {
-  const refused = { code: 'GONG-E157', kind: 'usage' };
-  expect(() => readScenarioFile(file(content))).toThrow(
+])('a scenario file with %s is rejected with the path of the field', (_, content, field, why) => {
+  const path = file(content);
+  expect(() => readScenarioFile(path)).toThrow(
     expect.objectContaining({
-      ...refused,
-      message: expect.stringMatching(place) as unknown,
+      code: 'GONG-E157',
+      kind: 'usage',
+      message: `invalid scenario: ${path}${field === '' ? '' : `, ${field}`}`,
       why: expect.stringMatching(why) as unknown,
     }),
   );
 });
 
-test('a file that is not there is a mistake of the one who names it', () => {
+test('a missing scenario file is a usage error', () => {
   expect(() => readScenarioFile(join(directory, 'none.json'))).toThrow(
     expect.objectContaining({ code: 'GONG-E157', why: expect.stringMatching(/ENOENT/) as unknown }),
   );
 });
 
-test('of a directory the files are named that can be played again', () => {
+test('the error for a directory suggests the schedule files in it', () => {
   expect(() => readScenarioFile(directory)).toThrow(
     expect.objectContaining({
       why: 'it is a directory',

@@ -3,7 +3,8 @@ import { SECOND } from '../../lib/duration.ts';
 import { PLAIN_PROFILE } from '../testing/plain-profile.ts';
 import { runScenario } from './run-scenario.ts';
 import type { Scenario } from './scenario.ts';
-import { readScenario, scenarioJson } from './scenario-file.ts';
+import { scenarioJson } from './scenario-file.ts';
+import { scenarioSchema } from './scenario-schema.ts';
 
 /** Creates a scenario with the named faults, three seconds apart. */
 function scenario(...names: readonly string[]): Scenario {
@@ -45,9 +46,9 @@ test('faults after a membership change choose their victims among the new voters
 
 test('membership and transfer faults survive a schedule round trip, and require enough spare nodes', () => {
   const some = scenario('membership:add', 'transfer:to-follower');
-  expect(readScenario(JSON.parse(JSON.stringify(scenarioJson(some))), 'it')).toEqual(some);
+  expect(scenarioSchema.parse(JSON.parse(JSON.stringify(scenarioJson(some))))).toEqual(some);
   const none = { ...scenarioJson(some), spares: 0 };
-  expect(() => readScenario(none, 'it')).toThrow('membership:add needs 1 spare node');
+  expect(() => scenarioSchema.parse(none)).toThrow('membership:add needs 1 spare node');
 });
 
 test('a schedule whose membership change is malformed or names unknown nodes is rejected', () => {
@@ -56,9 +57,10 @@ test('a schedule whose membership change is malformed or names unknown nodes is 
     ...scenarioJson(scenario()),
     faults: [{ ...fault, what: { ...fault?.what, pinned: { victims: ['n1'], value } } }],
   });
-  expect(() => readScenario(pinned({ changes: [['n1', 'n7']] }), 'it')).not.toThrow();
+  expect(() => scenarioSchema.parse(pinned({ changes: [['n1', 'n7']] }))).not.toThrow();
   for (const value of [{ changes: [['n8']] }, { changes: [[]] }, {}]) {
-    expect(() => readScenario(pinned(value), 'it')).toThrow(/it says nothing|has to be a list/);
+    const { error } = scenarioSchema.safeParse(pinned(value));
+    expect(error?.issues).toMatchObject([{ path: ['faults', 0, 'what', 'pinned', 'value'] }]);
   }
 });
 
