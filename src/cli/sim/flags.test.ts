@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { UserError } from '../../lib/user-error.ts';
-import { commandOf, readSimFlags, remarkOnSim, seedsOf, type SimFlags } from './flags.ts';
+import { reproduceCommand, seedsOf } from '../../experiments/sim/plan.ts';
+import { readSimFlags, simTimeWarning, type SimFlags } from './flags.ts';
 
 const FLAGS: SimFlags = { traceLevel: 'story', shrink: true, resultsDir: 'results' };
 
@@ -60,9 +61,9 @@ test.each<[string, Partial<SimFlags>]>([
 });
 
 test('a --sim-time of 24h is accepted with a memory warning', () => {
-  expect(remarkOnSim(readSimFlags({ ...FLAGS, simTime: '24h' }))).toContain('1 GiB');
-  expect(remarkOnSim(readSimFlags({ ...FLAGS, simTime: '1h' }))).toBeUndefined();
-  expect(remarkOnSim(readSimFlags(FLAGS))).toBeUndefined();
+  expect(simTimeWarning(readSimFlags({ ...FLAGS, simTime: '24h' }))).toContain('1 GiB');
+  expect(simTimeWarning(readSimFlags({ ...FLAGS, simTime: '1h' }))).toBeUndefined();
+  expect(simTimeWarning(readSimFlags(FLAGS))).toBeUndefined();
 });
 
 test('the reproduce command includes every flag that affects the run', () => {
@@ -74,13 +75,15 @@ test('the reproduce command includes every flag that affects the run', () => {
     workload: 'queue',
     defect: 'vote-twice',
   });
-  expect(commandOf({ seed: '4' }, plan)).toBe(
+  expect(reproduceCommand({ seed: '4' }, plan)).toBe(
     'npx gong sim --seed 4 --sim-time 1500ms --nodes 3 --workload queue --defect vote-twice',
   );
   const bare = readSimFlags({ ...FLAGS, seed: '4' });
-  expect(commandOf({ seed: '4' }, bare)).toBe('npx gong sim --seed 4');
-  expect(commandOf({ schedule: 'results/sim/x/shrunk.json' }, bare)).toBe(
+  expect(reproduceCommand({ seed: '4' }, bare)).toBe('npx gong sim --seed 4');
+  expect(reproduceCommand({ schedule: 'results/sim/x/shrunk.json' }, bare)).toBe(
     'npx gong sim --schedule results/sim/x/shrunk.json',
   );
-  expect(commandOf({ seed: "a b'c" }, bare)).toBe(String.raw`npx gong sim --seed 'a b'\''c'`);
+  expect(reproduceCommand({ seed: "a b'c" }, bare)).toBe(
+    String.raw`npx gong sim --seed 'a b'\''c'`,
+  );
 });

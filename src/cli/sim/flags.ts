@@ -1,10 +1,10 @@
 import { availableParallelism } from 'node:os';
-import { type Constraints, type Scenario, simulated, soughtWith } from '../../sim/search/index.ts';
+import { simulated, soughtWith } from '../../sim/search/index.ts';
 import { DEFECTS } from '../../raft/defects/index.ts';
 import { SECOND } from '../../lib/duration.ts';
-import { quoted } from '../../report/index.ts';
-import { TRACE_LEVELS, type TraceLevel } from '../../sim/trace/trace.ts';
-import { readSimSchedule } from './schedule.ts';
+import { TRACE_LEVELS } from '../../sim/trace/trace.ts';
+import type { SeedRange, SimPlan, SimTask } from '../../experiments/sim/plan.ts';
+import { readSimSchedule } from '../../experiments/sim/schedule.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { durationFlag, integerFlag, oneOf } from '../../experiments/run/flag-values.ts';
 import { workloads } from '../../../workloads/index.ts';
@@ -33,35 +33,6 @@ export interface SimFlags {
   readonly verbose?: boolean;
 }
 
-export type SimTask =
-  /** Runs one seed or schedule. */
-  | { readonly type: 'one'; readonly source: OneSource }
-  /** Runs a range of seeds until one fails. */
-  | { readonly type: 'many'; readonly seeds: SeedRange }
-  /** Searches for every planted bug. */
-  | { readonly type: 'defects' };
-
-export type OneSource =
-  | { readonly type: 'seed'; readonly seed: string }
-  | { readonly type: 'schedule'; readonly file: string; readonly scenario: Scenario };
-
-/** An inclusive range of seeds. */
-export interface SeedRange {
-  readonly from: number;
-  readonly to: number;
-}
-
-export interface SimPlan {
-  readonly task: SimTask;
-  readonly constraints: Constraints;
-  readonly defect: string | undefined;
-  /** The wall-clock time after which no further seed starts. */
-  readonly durationNs: number | undefined;
-  readonly threads: number;
-  readonly trace: { readonly file: string; readonly level: TraceLevel } | undefined;
-  readonly isShrunk: boolean;
-}
-
 const SEEDS_DEFAULT: SeedRange = { from: 1, to: 100 };
 /** The range used with `--duration`, where the time limit ends the search. */
 const SEEDS_ENDLESS: SeedRange = { from: 1, to: 1_000_000 };
@@ -88,7 +59,7 @@ export function readSimFlags(flags: SimFlags): SimPlan {
   if (workload !== undefined) oneOf('--workload', workload, simulated.keys());
   if (defect !== undefined) oneOf('--defect', defect, DEFECTS.keys());
   oneOf('--trace-level', flags.traceLevel, TRACE_LEVELS);
-  const task = taskOf(flags);
+  const task = readTask(flags);
   if (flags.trace !== undefined && task.type !== 'one') {
     throw usageError({
       code: 'GONG-E194',
@@ -118,11 +89,13 @@ export function readSimFlags(flags: SimFlags): SimPlan {
         ? undefined
         : { file: flags.trace, level: flags.traceLevel === 'full' ? 'full' : 'story' },
     isShrunk: flags.shrink,
+    runsCorpus: flags.corpus !== false,
+    resultsDir: flags.resultsDir,
   };
 }
 
 /** Returns a warning if `--sim-time` is valid but unusually long. */
-export function remarkOnSim({ constraints }: Pick<SimPlan, 'constraints'>): string | undefined {
+export function simTimeWarning({ constraints }: Pick<SimPlan, 'constraints'>): string | undefined {
   const { simTimeNs = 0 } = constraints;
   return simTimeNs <= SIM_TIME_NS_LONG
     ? undefined
@@ -130,7 +103,7 @@ export function remarkOnSim({ constraints }: Pick<SimPlan, 'constraints'>): stri
         'than a longer --sim-time';
 }
 
-function taskOf(flags: SimFlags): SimTask {
+function readTask(flags: SimFlags): SimTask {
   const { seed, seeds, schedule, defects } = flags;
   const named = [
     ['--seed', seed],
@@ -138,10 +111,10 @@ function taskOf(flags: SimFlags): SimTask {
     ['--schedule', schedule],
   ].filter(([, value]) => value !== undefined);
   if (named.length > 1) {
-    const words = named.map(([word]) => word).join(' and ');
+    const names = named.map(([name]) => name).join(' and ');
     throw usageError({
       code: 'GONG-E192',
-      what: `${words} cannot be used together`,
+      what: `${names} cannot be used together`,
       why: 'each of these flags selects what to run',
       fix: 'pass only one of them',
     });
@@ -191,38 +164,4 @@ function seedRange(text: string | undefined): SeedRange | undefined {
     why: 'the format is FROM..TO, with two integers and FROM not greater than TO',
     fix: 'pass for example --seeds 1..500, or --seed 17 for a single seed',
   });
-}
-
-export function* seedsOf({ from, to }: SeedRange): Generator<string> {
-  for (let seed = from; seed <= to; seed++) yield String(seed);
-}
-
-/** Returns the command line that reproduces a run. */
-export function commandOf(
-  what: { readonly seed: string } | { readonly schedule: string },
-  { constraints, defect }: Pick<SimPlan, 'constraints' | 'defect'>,
-): string {
-  const { simTimeNs, nodes, workload, driftsBeyondBound } = constraints;
-  const words = ['npx gong sim'];
-  if ('schedule' in what) words.push('--schedule', quoted(what.schedule));
-  else {
-    words.push('--seed', quoted(what.seed));
-    if (simTimeNs !== undefined) words.push('--sim-time', durationWord(simTimeNs));
-    if (nodes !== undefined) words.push('--nodes', String(nodes));
-    if (workload !== undefined) words.push('--workload', workload);
-    if (driftsBeyondBound === true) words.push('--drift-beyond-bound');
-  }
-  if (defect !== undefined) words.push('--defect', defect);
-  return words.join(' ');
-}
-
-function durationWord(ns: number): string {
-  for (const [unit, size] of [
-    ['s', 1e9],
-    ['ms', 1e6],
-    ['us', 1e3],
-  ] as const) {
-    if (ns % size === 0) return `${ns / size}${unit}`;
-  }
-  return `${ns}ns`;
 }

@@ -14,7 +14,7 @@ import { join, resolve } from 'node:path';
 import { expect, test } from 'vitest';
 import { planted, runSeed } from '../../sim/search/index.ts';
 import { SECOND } from '../../lib/duration.ts';
-import { writeHistory } from './case.ts';
+import { writeHistory } from '../../experiments/sim/failure.ts';
 
 const DOOR = resolve(import.meta.dirname, '../gong.mjs');
 

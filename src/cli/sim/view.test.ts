@@ -13,7 +13,7 @@ test('a search shows a progress bar on a terminal, with or without a known seed 
   ] as const) {
     const terminal = new FakeTerminal(80);
     const view = makeSimView(terminal);
-    view.progress(HUNT, { share: 0.25, seeds });
+    view.showProgress(HUNT, { share: 0.25, seeds });
     expect(terminal.shown).toBe(`  ${bar(0.25, 24)}  ${text} in 10.0 s, 1500 s simulated`);
     view.close();
     expect(terminal.shown).toBe('');
@@ -22,18 +22,18 @@ test('a search shows a progress bar on a terminal, with or without a known seed 
 
 test('a status line has a progress bar only if its completed fraction is known', () => {
   const terminal = new FakeTerminal(80);
-  makeSimView(terminal).doing('30 s simulated', 0.5);
+  makeSimView(terminal).showStatus('30 s simulated', 0.5);
   expect(terminal.shown).toBe(`  ${bar(0.5, 24)}  30 s simulated`);
   const other = new FakeTerminal(80);
-  makeSimView(other).doing('shrinking');
+  makeSimView(other).showStatus('shrinking');
   expect(other.shown).toBe('  shrinking');
 });
 
 test('with --json the view prints no progress bar', () => {
   const terminal = new FakeTerminal(80);
   const view = makeSimView(terminal, { json: true });
-  view.say('note\n');
-  view.progress(HUNT, { share: 0.25 });
+  view.printNotice('note\n');
+  view.showProgress(HUNT, { share: 0.25 });
   view.close();
   expect(terminal.written).toBe('note\n');
 });

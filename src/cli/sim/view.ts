@@ -1,6 +1,9 @@
 import type { WriteStream } from 'node:tty';
 import type { HuntProgress } from '../../sim/search/index.ts';
 import { formatDuration, MILLISECOND, SECOND } from '../../lib/duration.ts';
+import type { SearchExtent, SimOutput } from '../../experiments/sim/plan.ts';
+import { failureMessage } from '../../lib/failure-message.ts';
+import { sendFailure } from '../../report/text/print-failure.ts';
 import { bar, isLive, LiveBlock, type Screen } from '../../report/text/live-block.ts';
 
 const BAR_COLUMNS = 24;
@@ -10,28 +13,6 @@ const BAR_COLUMNS = 24;
 const DRAW_NS = 200 * MILLISECOND;
 const LINE_NS = 10 * SECOND;
 
-export interface HuntExtent {
-  /** The completed fraction, from 0 to 1. */
-  readonly share: number;
-  /** The total number of seeds. Undefined if a time limit or a finding ends the search. */
-  readonly seeds?: number | undefined;
-  /** The planted bug being searched for, if any. */
-  readonly what?: string;
-}
-
-/** The progress display of `gong sim`. */
-export interface SimView {
-  /** Prints a permanent message. */
-  say(text: string): void;
-  /** Shows the progress of a seed search. */
-  progress(progress: HuntProgress, of: HuntExtent): void;
-  /**
-   * Shows a status line that the next one replaces. @param share - the completed fraction, if known
-   */
-  doing(line: string, share?: number): void;
-  close(): void;
-}
-
 /**
  * Creates a view that redraws one line on a terminal. Elsewhere, and with `--json`, it prints a
  * plain line periodically.
@@ -39,7 +20,7 @@ export interface SimView {
 export function makeSimView(
   stream: Screen & Pick<WriteStream, 'isTTY'>,
   flags: { readonly json?: boolean } = {},
-): SimView {
+): SimOutput & { close(): void } {
   const block = isLive(stream, flags) ? new LiveBlock(stream) : undefined;
   let shownNs = -Infinity;
   const isDue = (): boolean => {
@@ -55,20 +36,33 @@ export function makeSimView(
     if (block === undefined) stream.write(`  ${line}\n`);
     else block.draw([`  ${share === undefined ? '' : `${bar(share, BAR_COLUMNS)}  `}${line}`]);
   };
+  const printNotice = (text: string): void =>
+    block === undefined ? void stream.write(text) : block.say(text);
   return {
-    say: (text) => (block === undefined ? void stream.write(text) : block.say(text)),
-    progress: (progress, of) => show(progressLine(progress, of), of.share),
-    doing: show,
+    printText(text) {
+      block?.erase();
+      if (flags.json !== true) process.stdout.write(text);
+    },
+    printJson(value) {
+      if (flags.json === true) process.stdout.write(`${JSON.stringify(value)}\n`);
+    },
+    printNotice,
+    printError(error) {
+      printNotice(failureMessage(error));
+      sendFailure(error);
+    },
+    showProgress: (progress, extent) => show(progressLine(progress, extent), extent.share),
+    showStatus: show,
     close: () => block?.erase(),
   };
 }
 
 function progressLine(
   { done, simulatedNs, wallNs }: HuntProgress,
-  { seeds: all, what }: HuntExtent,
+  { seeds: all, defect }: SearchExtent,
 ): string {
   const seeds = all === undefined ? `${done} seeds` : `${done} of ${all} seeds`;
   const simulated = `${Math.round(simulatedNs / SECOND)} s simulated`;
-  const hunted = what === undefined ? '' : `${what}  `;
-  return `${hunted}${seeds} in ${formatDuration(wallNs)}, ${simulated}`;
+  const prefix = defect === undefined ? '' : `${defect}  `;
+  return `${prefix}${seeds} in ${formatDuration(wallNs)}, ${simulated}`;
 }

@@ -18,7 +18,7 @@ import { SECOND } from '../../lib/duration.ts';
 import { makeRandom } from '../../lib/prng.ts';
 import { readTextFile } from '../../results/text-file.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { SIM } from '../../experiments/run/clusters.ts';
+import { SIM } from '../run/clusters.ts';
 
 /** The seed that supplies the machines and clients for a schedule that has only faults. */
 const SEED = '1';

@@ -1,0 +1,165 @@
+import { writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { type HistoryEvent, writeJsonlLine } from '../../../checker/index.ts';
+import { UserError } from '../../lib/user-error.ts';
+import { nodeId } from '../../raft/core/types.ts';
+import { LineWriter } from '../../results/line-writer.ts';
+import { createSimDir } from '../../results/run-dir.ts';
+import { writeJson, writeWhole } from '../../results/whole-file.ts';
+import { cannotWrite } from '../../results/write-error.ts';
+import {
+  nodesOf,
+  runScenario,
+  type Scenario,
+  scenarioJson,
+  type ScenarioOptions,
+  type ScenarioResult,
+  planted,
+  shrink,
+  type ShrinkOptions,
+  type Shrunk,
+} from '../../sim/search/index.ts';
+import { describeFailure, type ToldFailure } from '../../sim/search/text.ts';
+import { Trace } from '../../sim/trace/trace.ts';
+import type { Violation } from '../../sim/violation.ts';
+import { reproduceCommand, type RunSource, type SimContext, type TraceFile } from './plan.ts';
+
+/** A simulated run that violated an invariant. */
+export interface SimFailure {
+  readonly scenario: Scenario;
+  readonly violation: Violation;
+}
+
+/**
+ * Shrinks a failure, writes its files and prints it, even if the files cannot be written.
+ *
+ * @param source - the seed or schedule that reproduces the run; undefined for a corpus entry
+ */
+export async function reportFailure(
+  context: SimContext,
+  failure: SimFailure,
+  source?: RunSource,
+): Promise<ToldFailure> {
+  const { plan, output } = context;
+  const files = await writeFailureFiles(context, failure).catch((error: unknown) => {
+    if (!(error instanceof UserError)) throw error;
+    output.printError(error);
+    return { directory: null, schedule: null, shrunk: undefined, trace: null, history: null };
+  });
+  const from = source ?? (files.schedule === null ? undefined : { schedule: files.schedule });
+  const again = from === undefined ? 'npx gong sim' : reproduceCommand(from, plan);
+  const report = { violation: failure.violation, again, ...files };
+  output.printText(describeFailure(report));
+  return report;
+}
+
+/**
+ * Writes `schedule.json` and `shrunk.json` (both valid for `--schedule`), and the trace and history
+ * of the shrunk run.
+ */
+async function writeFailureFiles(
+  context: SimContext,
+  failure: SimFailure,
+): Promise<Omit<ToldFailure, 'violation' | 'again'>> {
+  const { plan } = context;
+  const { resultsDir, defect } = plan;
+  const { seed } = failure.scenario;
+  const directory = await createSimDir({ resultsDir, seed, startedAt: new Date() });
+  const at = (name: string): string => path.join(directory, name);
+  const [schedule, file] = [at('schedule.json'), at('shrunk.json')];
+  const [trace, history] = [at('trace.txt'), at('history.jsonl')];
+  await writeJson(schedule, scenarioJson(failure.scenario));
+  const result = await shrinkFailure(context, failure, { defect });
+  const { scenario } = result ?? failure;
+  if (result !== undefined) await writeJson(file, scenarioJson(scenario));
+  // Only a second signal aborts this run, since its trace is the evidence.
+  const options = { ...planted(defect), yieldToEventLoop: makeYield() };
+  const run = await runTraced(scenario, { file: trace, level: 'story' }, options);
+  await writeHistory(history, run.history);
+  if (result === undefined) return { directory, schedule, shrunk: undefined, trace, history };
+  const { before, after, tried } = result;
+  const shrunk = { file, again: reproduceCommand({ schedule: file }, plan), before, after, tried };
+  return { directory, schedule, shrunk, trace, history };
+}
+
+/** Writes a history for `gong check`. @throws UserError (`infrastructure`, GONG-E041) */
+export async function writeHistory(file: string, history: readonly HistoryEvent[]): Promise<void> {
+  await writeWhole(file, history.map(writeJsonlLine).join(''));
+}
+
+/** Returns undefined with `--no-shrink`, or if a signal arrives before the first result. */
+export async function shrinkFailure(
+  { plan, output, signal }: SimContext,
+  { scenario, violation }: SimFailure,
+  options: Pick<ShrinkOptions, 'defect' | 'budget'>,
+): Promise<Shrunk | undefined> {
+  if (!plan.isShrunk || signal.aborted) return undefined;
+  const shrinking = shrink(scenario, violation, {
+    ...options,
+    signal,
+    yieldToEventLoop: makeYield(signal),
+    onProgress: ({ tried, size: { faults, operations } }) =>
+      output.showStatus(`shrinking: ${tried} tried, ${faults} faults, ${operations} operations`),
+  });
+  return unlessInterrupted(signal, shrinking);
+}
+
+/** Runs a scenario and streams its trace. @throws UserError (`infrastructure`, GONG-E041) */
+export async function runTraced(
+  scenario: Scenario,
+  { file, level }: TraceFile,
+  options: ScenarioOptions,
+): Promise<ScenarioResult> {
+  try {
+    // Truncate in place, because the file may be a symlink, a pipe or a device.
+    writeFileSync(file, '');
+  } catch (cause) {
+    throw cannotWrite(file, cause, 'pass a writable path');
+  }
+  using writer = new LineWriter(file);
+  let trace: Trace | undefined;
+  const run = await runScenario(scenario, {
+    ...options,
+    observe: (sim) => {
+      const sink = (line: string): void => {
+        try {
+          writer.append(line);
+        } catch (error) {
+          // A node would mistake an exception thrown here for its own failure.
+          sim.fail(error instanceof Error ? error : new Error(String(error)));
+        }
+      };
+      trace = new Trace({
+        nodes: nodesOf(scenario).map(nodeId),
+        level,
+        now: () => sim.now(),
+        sink,
+      });
+      return [trace];
+    },
+  });
+  trace?.ended(run.violation);
+  return run;
+}
+
+/**
+ * Returns a function that yields to the real event loop, so that signals and output are handled
+ * while a simulation occupies this thread. The function throws once `signal` is aborted.
+ */
+export function makeYield(signal?: AbortSignal): () => Promise<void> {
+  return async () => {
+    await new Promise((resolve) => setImmediate(resolve));
+    signal?.throwIfAborted();
+  };
+}
+
+/** Returns the result of `work`, or undefined if `signal` aborted it. */
+export function unlessInterrupted<T>(
+  signal: AbortSignal,
+  work: Promise<T>,
+): Promise<T | undefined> {
+  return work.catch((error: unknown) => {
+    if (signal.aborted && error === signal.reason) return undefined;
+    throw error;
+  });
+}

@@ -1,0 +1,104 @@
+import type { UserError } from '../../lib/user-error.ts';
+import { quoted } from '../../report/index.ts';
+import type { Constraints, HuntProgress, Scenario } from '../../sim/search/index.ts';
+import type { TraceLevel } from '../../sim/trace/trace.ts';
+
+export type SimTask =
+  /** Runs one seed or schedule. */
+  | { readonly type: 'one'; readonly source: SingleRun }
+  /** Runs a range of seeds until one fails. */
+  | { readonly type: 'many'; readonly seeds: SeedRange }
+  /** Searches for every planted bug. */
+  | { readonly type: 'defects' };
+
+export type SingleRun =
+  | { readonly type: 'seed'; readonly seed: string }
+  | { readonly type: 'schedule'; readonly file: string; readonly scenario: Scenario };
+
+/** An inclusive range of seeds. */
+export interface SeedRange {
+  readonly from: number;
+  readonly to: number;
+}
+
+export interface SimPlan {
+  readonly task: SimTask;
+  readonly constraints: Constraints;
+  readonly defect: string | undefined;
+  /** The wall-clock time after which no further seed starts. */
+  readonly durationNs: number | undefined;
+  readonly threads: number;
+  readonly trace: TraceFile | undefined;
+  readonly isShrunk: boolean;
+  readonly runsCorpus: boolean;
+  readonly resultsDir: string;
+}
+
+export interface TraceFile {
+  readonly file: string;
+  readonly level: TraceLevel;
+}
+
+/** The seed or the schedule file that reproduces a run. */
+export type RunSource = { readonly seed: string } | { readonly schedule: string };
+
+export interface SearchExtent {
+  /** The completed fraction, from 0 to 1. */
+  readonly share: number;
+  /** The total number of seeds. Undefined if a time limit or a finding ends the search. */
+  readonly seeds?: number | undefined;
+  /** The planted bug being searched for, if any. */
+  readonly defect?: string;
+}
+
+/** Receives the output of a simulation. Results come as both text and JSON; it prints one form. */
+export interface SimOutput {
+  readonly printText: (text: string) => void;
+  readonly printJson: (value: object) => void;
+  readonly printNotice: (text: string) => void;
+  /** Prints an error that does not end the command. */
+  readonly printError: (error: UserError) => void;
+  readonly showProgress: (progress: HuntProgress, extent: SearchExtent) => void;
+  /** Shows a line that the next one replaces. `share` is the completed fraction, if known. */
+  readonly showStatus: (line: string, share?: number) => void;
+}
+
+export interface SimContext {
+  readonly plan: SimPlan;
+  readonly output: SimOutput;
+  readonly signal: AbortSignal;
+}
+
+export function* seedsOf({ from, to }: SeedRange): Generator<string> {
+  for (let seed = from; seed <= to; seed++) yield String(seed);
+}
+
+/** Returns the command line that reproduces a run. */
+export function reproduceCommand(
+  source: RunSource,
+  { constraints, defect }: Pick<SimPlan, 'constraints' | 'defect'>,
+): string {
+  const { simTimeNs, nodes, workload, driftsBeyondBound } = constraints;
+  const args = ['npx gong sim'];
+  if ('schedule' in source) args.push('--schedule', quoted(source.schedule));
+  else {
+    args.push('--seed', quoted(source.seed));
+    if (simTimeNs !== undefined) args.push('--sim-time', formatExactDuration(simTimeNs));
+    if (nodes !== undefined) args.push('--nodes', String(nodes));
+    if (workload !== undefined) args.push('--workload', workload);
+    if (driftsBeyondBound === true) args.push('--drift-beyond-bound');
+  }
+  if (defect !== undefined) args.push('--defect', defect);
+  return args.join(' ');
+}
+
+function formatExactDuration(ns: number): string {
+  for (const [unit, size] of [
+    ['s', 1e9],
+    ['ms', 1e6],
+    ['us', 1e3],
+  ] as const) {
+    if (ns % size === 0) return `${ns / size}${unit}`;
+  }
+  return `${ns}ns`;
+}

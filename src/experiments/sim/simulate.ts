@@ -1,0 +1,152 @@
+import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
+import { DEFECTS } from '../../raft/defects/index.ts';
+import { neverCounted } from '../../sim/coverage/coverage.ts';
+import {
+  drawScenario,
+  hunt,
+  huntDefect,
+  planted,
+  readCorpus,
+  runCorpus,
+  runScenario,
+  SHRINK_BUDGET,
+} from '../../sim/search/index.ts';
+import * as text from '../../sim/search/text.ts';
+import type { Violation } from '../../sim/violation.ts';
+import {
+  makeYield,
+  reportFailure,
+  runTraced,
+  shrinkFailure,
+  unlessInterrupted,
+} from './failure.ts';
+import { type SeedRange, seedsOf, type SimContext, type SingleRun } from './plan.ts';
+
+/** With at least this many seeds, a coverage counter that is still zero fails the search. */
+const COVERAGE_SEEDS = 1000;
+/** A smaller shrink budget per bug, since there are dozens of planted bugs. */
+const DEFECT_SHRINK_BUDGET = { ...SHRINK_BUDGET, tries: 4000 };
+
+/**
+ * Tests the reference node in simulated time.
+ *
+ * @returns 1 for a violated invariant or a non-linearizable history, 3 for a liveness violation
+ *   only, 2 if a history check gave up, 5 if a coverage counter is still zero after 1,000 seeds
+ */
+export function simulate(context: SimContext): Promise<ExitCode> {
+  const { task } = context.plan;
+  if (task.type === 'one') return runSingle(context, task.source);
+  return task.type === 'many' ? runSeedRange(context, task.seeds) : runDefectSearch(context);
+}
+
+/** A liveness violation exits like a missed threshold. All others are safety violations. */
+function exitCodeFor(violation: Violation | undefined): ExitCode {
+  if (violation === undefined) return EXIT.pass;
+  return violation.invariant.startsWith('liveness') ? EXIT.thresholdBroken : EXIT.violation;
+}
+
+/** Runs one seed or schedule in this thread. */
+async function runSingle(context: SimContext, source: SingleRun): Promise<ExitCode> {
+  const { plan, output, signal } = context;
+  const isSeed = source.type === 'seed';
+  const name = isSeed ? { seed: source.seed } : { schedule: source.file };
+  const scenario = isSeed ? drawScenario(source.seed, plan.constraints) : source.scenario;
+  const options = {
+    ...planted(plan.defect),
+    yieldToEventLoop: makeYield(signal),
+    // The run continues after the last fault, so the share can exceed 1.
+    onProgress: (ns: number) =>
+      output.showStatus(`${Math.round(ns / 1e9)} s simulated`, ns / scenario.durationNs),
+  };
+  const running = plan.trace
+    ? runTraced(scenario, plan.trace, options)
+    : runScenario(scenario, options);
+  const run = await unlessInterrupted(signal, running);
+  if (run === undefined) {
+    output.printText(text.describeInterrupted(name));
+    output.printJson(text.interruptedJson(name));
+    return EXIT.pass;
+  }
+  const { violation, verdict } = run;
+  output.printText(text.describeOne(name, scenario, run, plan.trace?.file));
+  const report = violation && (await reportFailure(context, { scenario, violation }, name));
+  output.printJson(text.oneJson(name, run, report));
+  return worstExit([
+    exitCodeFor(violation),
+    (verdict?.undecided.length ?? 0) > 0 ? EXIT.unknown : EXIT.pass,
+    violation === undefined && verdict?.operations === 0 ? EXIT.provedNothing : EXIT.pass,
+  ]);
+}
+
+async function runSeedRange(context: SimContext, seeds: SeedRange): Promise<ExitCode> {
+  const { plan, output, signal } = context;
+  const { defect, constraints, threads, durationNs: budgetNs } = plan;
+  // Scenarios that failed before run first, unless the search is for a planted bug.
+  const entries = defect === undefined && plan.runsCorpus ? readCorpus() : [];
+  let started = 0;
+  const onRun = () =>
+    output.showStatus('running the regression corpus', started++ / entries.length);
+  const corpus = await runCorpus({ entries, signal, onRun });
+  if (corpus.failure !== undefined) {
+    const { entry, violation } = corpus.failure;
+    output.printNotice(`${entry.name} failed again: ${entry.about}\n`);
+    const report = await reportFailure(context, { scenario: entry.scenario, violation });
+    output.printJson(text.corpusJson(report));
+    return exitCodeFor(violation);
+  }
+  const count = seeds.to - seeds.from + 1;
+  const result = await hunt({
+    seeds: seedsOf(seeds),
+    constraints,
+    defect,
+    threads,
+    signal,
+    budgetNs,
+    onProgress: (progress) =>
+      output.showProgress(
+        progress,
+        budgetNs === undefined
+          ? { share: progress.done / count, seeds: count }
+          : { share: progress.wallNs / budgetNs },
+      ),
+  });
+  const failure = result.firstFailure;
+  const zero = neverCounted(result.coverage, constraints.nodes);
+  const isLarge = result.ran >= COVERAGE_SEEDS;
+  output.printText(text.describeHunt(result, { zero, isLarge, corpus: corpus.ran }));
+  const report = failure && (await reportFailure(context, failure, { seed: failure.seed }));
+  output.printJson(text.huntJson(result, zero, report));
+  const isConclusive = failure !== undefined || (result.ran > 0 && !(isLarge && zero.length > 0));
+  return worstExit([
+    exitCodeFor(failure?.violation),
+    result.undecided > 0 ? EXIT.unknown : EXIT.pass,
+    isConclusive ? EXIT.pass : EXIT.provedNothing,
+  ]);
+}
+
+/** Searches for each planted bug in turn. A missed bug shows that the search is too weak. */
+async function runDefectSearch(context: SimContext): Promise<ExitCode> {
+  const { plan, output, signal } = context;
+  const { constraints, threads, durationNs } = plan;
+  const rows: text.FoundDefect[] = [];
+  for (const defect of DEFECTS.values()) {
+    if (signal.aborted) break;
+    const result = await huntDefect(defect.name, {
+      constraints,
+      threads,
+      signal,
+      ...(durationNs === undefined ? {} : { budgetNs: durationNs }),
+      onProgress: (progress) =>
+        output.showProgress(progress, { share: rows.length / DEFECTS.size, defect: defect.name }),
+    });
+    // An interrupted search does not count as a missed bug.
+    if (result.found === undefined && result.isInterrupted) break;
+    const options = { defect: defect.name, budget: DEFECT_SHRINK_BUDGET };
+    const shrunk = result.found && (await shrinkFailure(context, result.found, options));
+    const row = text.defectRow(defect, result, shrunk);
+    rows.push(row);
+    output.printJson({ schema: 1, ...row });
+  }
+  output.printText(text.defectsTable(rows));
+  return rows.every(({ invariant }) => invariant !== null) ? EXIT.pass : EXIT.provedNothing;
+}
