@@ -7,8 +7,7 @@ import type {
   WorkloadOptions,
   WorkloadSetting,
 } from '../src/contracts/workload.ts';
-import { atMost } from './generator/at-most.ts';
-import { each, limit } from './generator/base.ts';
+import { atMost, each, limit } from './generator/base.ts';
 import { mix } from './generator/mix.ts';
 import { defined } from '../src/lib/assert.ts';
 import type { Random } from '../src/lib/prng.ts';

@@ -1,54 +1,54 @@
 import type { Invocation } from '../../src/contracts/client.ts';
 import type { Asked, Draw, Source } from '../../src/contracts/workload.ts';
-import { DONE, invoke } from './draws.ts';
-import { tellAll } from './listeners.ts';
+import { DONE, invoke, WAIT_FOR_COMPLETION } from './draws.ts';
 
 /** Returns an endless source that calls `draw` for each operation. */
-export function each(draw: (asked: Asked) => Invocation): Source {
-  return { next: (asked) => invoke(draw(asked)) };
-}
-
-/** These operations in their order, each once, whoever asks. */
-export function once(...invocations: readonly Invocation[]): Source {
-  let position = 0;
-  return {
-    next() {
-      const invocation = invocations[position];
-      if (invocation === undefined) return DONE;
-      position++;
-      return invoke(invocation);
-    },
-  };
-}
-
-/**
- * One source after the other: the next begins when this one has nothing more to give, while its last
- * operations may still be under way. `phases` waits for them.
- */
-export function sequence(...sources: readonly Source[]): Source {
-  let position = 0;
-  return {
-    next(asked) {
-      for (; position < sources.length; position++) {
-        const draw = sources[position]?.next(asked) ?? DONE;
-        if (draw.type !== 'done') return draw;
-      }
-      return DONE;
-    },
-    ...tellAll(sources),
-  };
+export function each(draw: (request: Asked) => Invocation): Source {
+  return { next: (request) => invoke(draw(request)) };
 }
 
 /** Limits `source` to its first `count` operations. */
 export function limit(count: number, source: Source): Source {
   let left = count;
   return {
-    next(asked): Draw {
+    next(request): Draw {
       if (left <= 0) return DONE;
-      const draw = source.next(asked);
+      const draw = source.next(request);
       if (draw.type === 'invoke') left--;
       return draw;
     },
-    ...tellAll([source]),
+    ...forwardCompletions([source]),
+  };
+}
+
+/** Limits the concurrency of `source`. Further clients wait until an operation completes. */
+export function atMost(operations: number, source: Source): Source {
+  // A process has one operation at a time, so its id identifies the pending operation.
+  const pending = new Set<number>();
+  return {
+    next(request) {
+      if (pending.size >= operations) return WAIT_FOR_COMPLETION;
+      const draw = source.next(request);
+      if (draw.type === 'invoke') pending.add(request.process);
+      return draw;
+    },
+    completed(process, invocation, completion) {
+      pending.delete(process);
+      source.completed?.(process, invocation, completion);
+    },
+  };
+}
+
+/**
+ * Forwards completions to the sources that need them. If none does, the result has no `completed`
+ * method, so that such a workload pays nothing for completions.
+ */
+export function forwardCompletions(sources: readonly Source[]): Pick<Source, 'completed'> {
+  const listeners = sources.filter((source) => 'completed' in source);
+  if (listeners.length === 0) return {};
+  return {
+    completed(process, invocation, completion) {
+      for (const source of listeners) source.completed?.(process, invocation, completion);
+    },
   };
 }

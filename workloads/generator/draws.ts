@@ -9,13 +9,8 @@ export const DONE: Draw = { type: 'done' };
 /** Makes the client wait until any operation completes. */
 export const WAIT_FOR_COMPLETION: Wait = { type: 'wait', untilNs: Infinity, orCompletion: true };
 
-export function waitUntil(untilNs: number): Wait {
-  return { type: 'wait', untilNs, orCompletion: false };
-}
-
 /** Combines two waits into one that ends with the earlier of them. */
-export function earlier(a: Wait | undefined, b: Wait): Wait {
-  if (a === undefined) return b;
+export function earlier(a: Wait, b: Wait): Wait {
   return {
     type: 'wait',
     untilNs: Math.min(a.untilNs, b.untilNs),

@@ -3,19 +3,14 @@ import { describe, expect, test } from 'vitest';
 import type { Invocation } from '../../src/contracts/client.ts';
 import type { Source } from '../../src/contracts/workload.ts';
 import { makeRandom } from '../../src/lib/prng.ts';
-import { atMost } from './at-most.ts';
-import { each, limit, once, sequence } from './base.ts';
+import { atMost, each, limit } from './base.ts';
 import { KeyRotation } from './key-rotation.ts';
 import { mix } from './mix.ts';
-import { phases, untilOk } from './phases.ts';
-import { reserve } from './reserve.ts';
 import { type Done, drive, type Trace } from './testing/drive.ts';
-import { stagger, timeLimit } from './timing.ts';
+import { stagger } from './testing/waiting-sources.ts';
 
-const named = (f: string, value = 0): Invocation => ({ f, value });
-const endless = (f: string): Source => each(() => named(f));
-const some = (f: string, count: number): Source =>
-  once(...Array.from({ length: count }, (_, value) => named(f, value)));
+const endless = (f: string): Source => each(() => ({ f, value: 0 }));
+const some = (f: string, count: number): Source => limit(count, endless(f));
 const names = ({ operations }: Trace): string[] => operations.map(({ invocation }) => invocation.f);
 const of = ({ operations }: Trace, f: string): Done[] =>
   operations.filter(({ invocation }) => invocation.f === f);
@@ -24,27 +19,6 @@ const seeds = fc.record({ seed: fc.string(), clients: fc.integer({ min: 1, max: 
 const counts = fc.array(fc.integer({ min: 0, max: 12 }), { minLength: 1, maxLength: 5 });
 
 describe('basic sources', () => {
-  test('each operation of a list is drawn once, in order, whoever asks', () => {
-    fc.assert(
-      fc.property(seeds, fc.integer({ min: 0, max: 40 }), (by, count) => {
-        const trace = drive(some('a', count), by);
-        expect(trace.isExhausted).toBe(true);
-        const values = trace.operations.map(({ invocation }) => invocation.value);
-        expect(values).toEqual(Array.from({ length: count }, (_, i) => i));
-      }),
-    );
-  });
-
-  test('a sequence is its sources one after the other', () => {
-    fc.assert(
-      fc.property(seeds, counts, (by, lengths) => {
-        const trace = drive(sequence(...lengths.map((n, i) => some(`${i}`, n))), by);
-        const expected = lengths.flatMap((n, i) => Array.from({ length: n }, () => `${i}`));
-        expect(names(trace)).toEqual(expected);
-      }),
-    );
-  });
-
   test('limit passes at most the given number of operations', () => {
     fc.assert(
       fc.property(seeds, fc.nat({ max: 30 }), fc.nat({ max: 30 }), (by, most, count) => {
@@ -66,110 +40,12 @@ describe('atMost', () => {
         });
         expect(trace.operations).toHaveLength(count);
         for (const { beganNs } of trace.operations) {
-          const underWay = trace.operations.filter(
+          const pending = trace.operations.filter(
             (one) => one.beganNs <= beganNs && one.endedNs > beganNs,
           );
-          expect(underWay.length).toBeLessThanOrEqual(most);
+          expect(pending.length).toBeLessThanOrEqual(most);
         }
       }),
-    );
-  });
-});
-
-describe('phases', () => {
-  test('nothing of a phase begins before everything of the one before has ended', () => {
-    fc.assert(
-      fc.property(seeds, counts, (by, lengths) => {
-        const trace = drive(phases(...lengths.map((n, i) => some(`${i}`, n))), {
-          ...by,
-          outcome: (_, random) => random.pick(['ok', 'fail', 'info'] as const),
-        });
-        expect(names(trace)).toHaveLength(lengths.reduce((a, b) => a + b, 0));
-        for (const i of lengths.keys()) {
-          const endNs = Math.max(0, ...of(trace, `${i}`).map(({ endedNs }) => endedNs));
-          const later = trace.operations.filter(({ invocation }) => Number(invocation.f) > i);
-          expect(later.filter(({ beganNs }) => beganNs < endNs)).toEqual([]);
-        }
-      }),
-    );
-  });
-
-  test('a sequence does not wait: some run of it overlaps where phases do not', () => {
-    const trace = drive(sequence(some('a', 9), some('b', 9)), { clients: 4, seed: 'overlap' });
-    const endNs = Math.max(...of(trace, 'a').map(({ endedNs }) => endedNs));
-    expect(of(trace, 'b').some(({ beganNs }) => beganNs < endNs)).toBe(true);
-  });
-});
-
-describe('until ok', () => {
-  test('it goes on while nothing succeeds, and begins nothing after the first success', () => {
-    fc.assert(
-      fc.property(seeds, fc.double({ min: 0.05, max: 1, noNaN: true }), (by, share) => {
-        const trace = drive(untilOk(endless('try')), {
-          ...by,
-          outcome: (_, random) => (random.float() < share ? 'ok' : 'info'),
-        });
-        expect(trace.isExhausted).toBe(true);
-        const okNs = trace.operations.filter(({ type }) => type === 'ok').map((o) => o.endedNs);
-        expect(okNs.length).toBeGreaterThan(0);
-        const firstNs = Math.min(...okNs);
-        expect(trace.operations.filter(({ beganNs }) => beganNs > firstNs)).toEqual([]);
-      }),
-    );
-  });
-
-  test('the success of an operation that it did not draw is none of its own', () => {
-    const source = mix(
-      [
-        { weight: 1, source: limit(50, untilOk(endless('never'))) },
-        { weight: 1, source: limit(50, endless('other')) },
-      ],
-      makeRandom('other'),
-    );
-    const trace = drive(source, {
-      clients: 4,
-      seed: 'x',
-      outcome: ({ f }) => (f === 'never' ? 'fail' : 'ok'),
-    });
-    expect(of(trace, 'never')).toHaveLength(50);
-  });
-});
-
-describe('timing', () => {
-  test('a time limit counts from the first question, and nothing begins after it', () => {
-    fc.assert(
-      fc.property(seeds, fc.integer({ min: 1, max: 300 }), (by, limitNs) => {
-        const trace = drive(phases(some('before', 3), timeLimit(limitNs, endless('a'))), by);
-        expect(trace.isExhausted).toBe(true);
-        const began = of(trace, 'a').map(({ beganNs }) => beganNs);
-        expect(Math.max(...began) - Math.min(...began)).toBeLessThan(limitNs);
-        // Operations take at most 20 ns: the whole time was used.
-        expect(Math.max(...began) - Math.min(...began)).toBeGreaterThanOrEqual(limitNs - 21);
-      }),
-    );
-  });
-
-  test('who waits for longer than the limit learns at the limit that it is over', () => {
-    const slow = stagger(1e12, endless('a'), makeRandom('slow'));
-    const trace = drive(phases(timeLimit(100, slow), some('after', 1)), { clients: 3, seed: 'x' });
-    expect(names(trace)).toEqual(['a', 'after']);
-    expect(of(trace, 'after')[0]?.beganNs).toBe(100);
-  });
-
-  test('staggered operations keep their mean distance, and are 0 to twice of it apart', () => {
-    fc.assert(
-      fc.property(fc.string(), fc.integer({ min: 50, max: 5_000 }), (seed, meanNs) => {
-        const source = stagger(meanNs, endless('a'), makeRandom(seed));
-        // With so many clients somebody is always free.
-        const trace = drive(source, { clients: 40, seed, max: 400 });
-        const began = trace.operations.map(({ beganNs }) => beganNs);
-        const gaps = began.slice(1).map((ns, i) => ns - (began[i] ?? 0));
-        expect(Math.max(...gaps)).toBeLessThanOrEqual(2 * meanNs);
-        const mean = gaps.reduce((a, b) => a + b, 0) / gaps.length;
-        expect(mean).toBeGreaterThan(0.85 * meanNs);
-        expect(mean).toBeLessThan(1.15 * meanNs);
-      }),
-      { numRuns: 30 },
     );
   });
 });
@@ -213,49 +89,6 @@ describe('mix', () => {
     const trace = drive(mix(shares, makeRandom('b')), { clients: 2, seed: 'x', max: 500 });
     expect(of(trace, 'fast').length).toBeGreaterThan(450);
     expect(of(trace, 'slow').length).toBeGreaterThan(1);
-  });
-});
-
-describe('reserve', () => {
-  test('each range of clients does its own, also under the ids that follow unknown outcomes', () => {
-    fc.assert(
-      fc.property(fc.string(), fc.nat({ max: 4 }), fc.nat({ max: 4 }), (seed, a, b) => {
-        const concurrency = a + b + 2;
-        const ranges = [
-          { clients: a, source: endless('a') },
-          { clients: b, source: endless('b') },
-        ].filter(({ clients }) => clients > 0);
-        const trace = drive(reserve(concurrency, ranges, endless('rest')), {
-          clients: concurrency,
-          seed,
-          max: 300,
-          outcome: (_, random) => random.pick(['ok', 'info'] as const),
-        });
-        const expected = (client: number): string =>
-          client < a ? 'a' : client < a + b ? 'b' : 'rest';
-        for (const { client, invocation } of trace.operations) {
-          expect(invocation.f).toBe(expected(client));
-        }
-        expect(new Set(trace.operations.map(({ client }) => client)).size).toBe(concurrency);
-      }),
-    );
-  });
-
-  test('it is exhausted when every range is, and a finished range waits for the others', () => {
-    fc.assert(
-      fc.property(fc.string(), fc.nat({ max: 20 }), fc.nat({ max: 20 }), (seed, a, rest) => {
-        const source = reserve(4, [{ clients: 2, source: some('a', a) }], some('rest', rest));
-        const trace = drive(phases(source, some('after', 4)), { clients: 4, seed });
-        expect(trace.isExhausted).toBe(true);
-        expect(['a', 'rest', 'after'].map((f) => of(trace, f).length)).toEqual([a, rest, 4]);
-      }),
-    );
-  });
-
-  test('ranges that take every client leave nothing for the rest to end', () => {
-    const source = reserve(2, [{ clients: 2, source: some('a', 5) }], some('rest', 5));
-    expect(names(drive(source, { clients: 2, seed: 'x' }))).toHaveLength(5);
-    expect(() => reserve(2, [{ clients: 3, source: endless('a') }], endless('b'))).toThrow('3');
   });
 });
 
@@ -322,31 +155,13 @@ describe('key rotation', () => {
     expect(drive(empty, { clients: 2, seed: 'x' })).toEqual({ operations: [], isExhausted: true });
   });
 
-  test('completions reach the sources of the keys: each waits for its own first success', () => {
-    const source = (key: string): Source =>
-      phases(
-        untilOk(each(() => ({ f: 'create', key, value: null }))),
-        each(() => ({ f: 'read', key, value: null })),
-      );
-    const keys = new KeyRotation(
-      { weights: [1, 1], keyOps: 30, lastKeysMax: 4, source },
-      makeRandom('created'),
-    );
-    const trace = drive(keys, {
-      clients: 4,
-      seed: 'x',
-      max: 300,
-      outcome: ({ f }, random) => (f === 'read' || random.float() < 0.4 ? 'ok' : 'fail'),
-    });
-    for (const [key, mine] of Map.groupBy(trace.operations, ({ invocation }) => invocation.key)) {
-      const reads = mine.filter(({ invocation }) => invocation.f === 'read');
-      const created = mine.find(
-        ({ invocation, type }) => invocation.f === 'create' && type === 'ok',
-      );
-      if (reads.length === 0) continue;
-      expect(reads[0]?.beganNs, key).toBeGreaterThanOrEqual(created?.endedNs ?? Infinity);
-    }
-    expect(of(trace, 'read').length).toBeGreaterThan(50);
+  test('a key rotation forwards completions to the source of each key', () => {
+    // Without completions, each key would wait forever after its first operation.
+    const source = (key: string): Source => atMost(1, each(() => ({ f: 'read', key, value: null })));
+    const options = { weights: [1, 1], keyOps: 30, lastKeysMax: 4, source };
+    const keys = new KeyRotation(options, makeRandom('completions'));
+    const trace = drive(keys, { clients: 4, seed: 'x', max: 300 });
+    expect(trace.operations.length).toBeGreaterThanOrEqual(300);
   });
 });
 
@@ -378,7 +193,7 @@ const recipes = fc.letrec<{ tree: Recipe }>((tie) => {
       build: (clients) => build(part.build(clients), n),
     }));
   const leaf = fc.integer({ min: 0, max: 6 }).map((n): Recipe => ({
-    text: `once(${n})`,
+    text: `some(${n})`,
     cuts: false,
     operations: n,
     build: () => some('a', n),
@@ -387,28 +202,14 @@ const recipes = fc.letrec<{ tree: Recipe }>((tie) => {
     tree: fc.oneof(
       { maxDepth: 4, depthSize: 'small' },
       leaf,
-      several('sequence', (parts, clients) => sequence(...all(parts, clients))),
-      several('phases', (parts, clients) => phases(...all(parts, clients))),
       several('mix', (parts, clients) =>
         mix(
           all(parts, clients).map((source, i) => ({ weight: i + 1, source })),
           makeRandom('mix'),
         ),
       ),
-      several('reserve', (parts, clients) => {
-        // One client keeps the rest, with whatever finds no client of its own.
-        const own = parts.slice(0, clients - 1);
-        const rest = clients - own.length;
-        return reserve(
-          clients,
-          own.map((part) => ({ clients: 1, source: part.build(1) })),
-          sequence(...all(parts.slice(own.length), rest)),
-        );
-      }),
       one('limit', true, (source, n) => limit(n, source)),
-      one('timeLimit', true, (source, n) => timeLimit(n + 1, source)),
-      one('untilOk', true, untilOk),
-      one('stagger', false, (source, n) => stagger(n, source, makeRandom('stagger'))),
+      one('atMost', false, (source, n) => atMost(1 + (n % 4), source)),
     ),
   };
 });

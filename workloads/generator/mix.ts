@@ -2,7 +2,7 @@ import type { Asked, Draw, Source } from '../../src/contracts/workload.ts';
 import { assert } from '../../src/lib/assert.ts';
 import type { Random } from '../../src/lib/prng.ts';
 import { DONE, earlier } from './draws.ts';
-import { tellAll } from './listeners.ts';
+import { forwardCompletions } from './base.ts';
 import { pickWeighted, sum } from './weighted.ts';
 
 export interface Share {
@@ -45,6 +45,6 @@ export function mix(shares: readonly Share[], random: Random): Source {
         return wait;
       }
     },
-    ...tellAll(shares.map(({ source }) => source)),
+    ...forwardCompletions(shares.map(({ source }) => source)),
   };
 }

@@ -2,10 +2,8 @@ import { expect, test } from 'vitest';
 import type { Completion, Invocation } from '../../contracts/client.ts';
 import { nodeId } from '../../contracts/names.ts';
 import type { Generator, Source } from '../../contracts/workload.ts';
-import { each, limit, once } from '../../../workloads/generator/base.ts';
-import { phases, untilOk } from '../../../workloads/generator/phases.ts';
-import { reserve } from '../../../workloads/generator/reserve.ts';
-import { stagger, timeLimit } from '../../../workloads/generator/timing.ts';
+import { atMost, each, limit } from '../../../workloads/generator/base.ts';
+import { phases, stagger, untilOk } from '../../../workloads/generator/testing/waiting-sources.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { makeRandom } from '../../lib/prng.ts';
 import { type FinishedOperation, HistoryRecorder } from '../recorder.ts';
@@ -79,15 +77,9 @@ test('a client that waits for a time stops at once when the signal aborts', asyn
 });
 
 test('a client that waits for a completion continues when it comes, or stops when the signal aborts', async () => {
-  const source = reserve(
-    2,
-    [{ clients: 1, source: once({ f: 'first', value: null }) }],
-    endless('rest'),
-  );
-  const { clock, run, of } = bench(source, { concurrency: 2 });
+  const { clock, run, finished } = bench(atMost(1, endless('a')), { concurrency: 2 });
   await run(SECOND);
-  expect(of('first')).toHaveLength(1);
-  expect(of('rest')).toHaveLength(100);
+  expect(finished).toHaveLength(100);
   expect(clock.now()).toBe(SECOND);
 });
 
@@ -99,14 +91,19 @@ test('a phase of the workload begins for all clients at the last completion of t
 });
 
 test('a phase with a time limit ends on time, even while other clients wait for completions', async () => {
-  const first = reserve(
-    2,
-    [{ clients: 1, source: some('a', 1) }],
-    timeLimit(SECOND, stagger(1e15, endless('b'), makeRandom('x'))),
-  );
+  // Client 1 waits for a completion that never comes, while client 0 waits for the time limit.
+  const once = some('a', 1);
+  const first: Source = {
+    next(request) {
+      if (request.nowNs >= SECOND) return { type: 'done' };
+      if (request.client === 0) return { type: 'wait', untilNs: SECOND, orCompletion: false };
+      const draw = once.next(request);
+      return draw.type === 'done' ? { type: 'wait', untilNs: Infinity, orCompletion: true } : draw;
+    },
+  };
   const { run, of } = bench(phases(first, some('c', 2)), { concurrency: 2 });
   await run(10 * SECOND);
-  expect([of('a').length, of('b').length, of('c').length]).toEqual([1, 1, 2]);
+  expect([of('a').length, of('c').length]).toEqual([1, 2]);
   expect(of('c')[0]?.invokedNs).toBe(SECOND);
 });
 

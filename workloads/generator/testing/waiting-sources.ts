@@ -1,0 +1,45 @@
+// Sources that make clients wait, for testing how the interpreter and the combinators handle waits.
+import type { Source } from '../../../src/contracts/workload.ts';
+import type { Random } from '../../../src/lib/prng.ts';
+import { DONE, WAIT_FOR_COMPLETION } from '../draws.ts';
+
+/** Spaces operations by a random time from 0 to twice `meanNs`. */
+export function stagger(meanNs: number, source: Source, random: Random): Source {
+  let untilNs = -Infinity;
+  return {
+    next(request) {
+      if (request.nowNs < untilNs) return { type: 'wait', untilNs, orCompletion: false };
+      untilNs = request.nowNs + Math.round(2 * meanNs * random.float());
+      return source.next(request);
+    },
+  };
+}
+
+/** Runs the sources in order, each after all operations of the previous one have completed. */
+export function phases(...sources: Source[]): Source {
+  let pending = 0;
+  return {
+    next(request) {
+      for (; sources.length > 0; sources.shift()) {
+        const draw = sources[0]?.next(request) ?? DONE;
+        if (draw.type === 'invoke') pending++;
+        if (draw.type !== 'done') return draw;
+        if (pending > 0) return WAIT_FOR_COMPLETION;
+      }
+      return DONE;
+    },
+    completed(...args) {
+      pending--;
+      sources[0]?.completed?.(...args);
+    },
+  };
+}
+
+/** Draws from `source` until an operation succeeds. */
+export function untilOk(source: Source): Source {
+  let isOk = false;
+  return {
+    next: (request) => (isOk ? DONE : source.next(request)),
+    completed: (_process, _invocation, { type }) => void (isOk ||= type === 'ok'),
+  };
+}
