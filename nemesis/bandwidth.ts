@@ -24,10 +24,7 @@ const bandwidthSpent: Evidence = {
     links === undefined ? [] : [`${links.throttledBytes ?? 0} bytes throttled`],
 };
 
-/**
- * Limits the bandwidth of the victims' links. Excess traffic queues up, so heartbeats wait behind
- * log entries.
- */
+/** Limits the bandwidth of the victims' links, so that heartbeats queue behind log entries. */
 export const bandwidth: Nemesis = {
   kind: 'bandwidth',
   requires: 'bandwidth',

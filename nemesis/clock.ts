@@ -14,10 +14,7 @@ const JUMP_S = { min: 10, max: 30 * 24 * 3600 };
 /** A schedule file may specify a jump of up to ten years. */
 const JUMP_NS_MAX = 10 * 365 * 24 * 3600 * SECOND;
 
-/**
- * The measurement tolerance: a clock is read with one-second resolution, possibly on a busy
- * machine.
- */
+/** The tolerance for clock readings, which have one-second resolution and may be delayed. */
 const CLOCK_ERROR_NS = 3 * SECOND;
 
 /** Evidence that each victim's clock moved by the requested offset and was restored by the heal. */

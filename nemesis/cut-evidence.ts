@@ -5,9 +5,7 @@ import { haveNoClients, isHiddenFromClients, notFelt } from './evidence.ts';
 /** After this many election timeouts, both sides of a partition must have tried to cross it. */
 const ELECTION_TIMEOUTS_HELD = 2;
 
-/**
- * Evidence that clients sent requests to both sides of a partition. Otherwise one side is untested.
- */
+/** Evidence that clients sent requests to both sides of a partition, so both were tested. */
 const bothSides: Evidence = {
   name: 'both-sides',
   missing: (fault) => unaskedSide(fault)?.sentence,

@@ -13,9 +13,7 @@ const SHAPES = [
   { shape: 'snapshot', about: 'one byte of a snapshot is corrupted' },
 ] as const;
 
-/**
- * Evidence that every victim restarted on damaged data and either refused to start or is serving.
- */
+/** Evidence that every victim restarted on damaged data and refused to start or is serving. */
 const damageMet: Evidence = {
   name: 'damage-met',
   missing: (fault, { word }) =>

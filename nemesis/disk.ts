@@ -14,10 +14,7 @@ const WRITES_PER_SECOND = { min: 5, max: 20 };
 /** The maximum that a schedule file may specify. */
 const WRITES_PER_SECOND_MAX = 10_000;
 
-/**
- * Evidence that test writes to every victim's disk failed during the fault and succeeded after the
- * heal.
- */
+/** Evidence that test writes on every victim failed during the fault and succeeded afterwards. */
 const diskRefused: Evidence = {
   name: 'disk-refused',
   missing: (fault) =>
@@ -28,10 +25,7 @@ const diskRefused: Evidence = {
   seen: seenOfWrites,
 };
 
-/**
- * Evidence that test writes to every victim's disk were slow during the fault and succeeded after
- * the heal.
- */
+/** Evidence that test writes on every victim were slow during the fault and succeeded later. */
 const diskSlowed: Evidence = {
   name: 'disk-slowed',
   missing: (fault) =>

@@ -31,9 +31,7 @@ export function isHiddenFromClients(fault: InjectedFault): boolean {
   return fault.answersAlone === true || haveNoClients(fault);
 }
 
-/**
- * Returns whether a request to the victims failed or timed out, or the victims serve no clients.
- */
+/** Returns whether a request to the victims failed or timed out, or they serve no clients. */
 export function wereRefused(fault: InjectedFault): boolean {
   const { fail, info } = fault.victimOperations;
   return fail + info > 0 || haveNoClients(fault);
@@ -49,9 +47,7 @@ export function notFelt(what: string, { victimOperations, victims }: InjectedFau
         'unavailable: the fault had no effect, see the node logs';
 }
 
-/**
- * Returns a message if the victims serve clients but had no operation in flight during the fault.
- */
+/** Returns a message if the victims serve clients but had no operation during the fault. */
 export function unasked(fault: InjectedFault): string | undefined {
   const { ok, fail, info, delayed = 0 } = fault.victimOperations;
   return ok + fail + info + delayed > 0 || haveNoClients(fault)

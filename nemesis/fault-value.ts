@@ -56,7 +56,7 @@ export function eachAlone(nodes: readonly NodeId[], alone: readonly NodeId[]): G
  * @throws UserError (`usage`, GONG-E133) if the field is missing, not an integer or out of range
  */
 export function nanosecondsIn(kind: string, value: FaultValue, field: NumberField): number {
-  return numberIn(kind, value, { ...field, unit: ' of nanoseconds', usual: 100_000_000 });
+  return numberIn(kind, value, { ...field, unit: ' number of nanoseconds', usual: 100_000_000 });
 }
 
 /** Like `readNanoseconds`, for a field without a unit. */
@@ -82,7 +82,7 @@ function numberIn(
   }
   throw unreadable('GONG-E133', kind, {
     value,
-    why: `"${name}" must be an integer number${unit} from ${min} to ${max}`,
+    why: `"${name}" must be an integer${unit} from ${min} to ${max}`,
     example: `"${name}":${Math.min(max, Math.max(min, usual))}`,
   });
 }

@@ -7,9 +7,7 @@ import { MILLISECOND, SECOND } from '../src/lib/duration.ts';
 import { eachAlone, type FaultValue, linksIn, linksOf, nanosecondsIn } from './fault-value.ts';
 import { nodeShapes } from './node-shapes.ts';
 
-/**
- * Each interval is shorter than an election timeout, so nodes lose contact often but only briefly.
- */
+/** Each interval is shorter than an election timeout, so nodes lose contact often but briefly. */
 const STRETCH_MS = { min: 50, max: 200 };
 /** The range that a schedule file may specify. */
 const STRETCH_NS = { min: MILLISECOND, max: 60 * SECOND };

@@ -8,9 +8,7 @@ import { notFelt, wereRefused } from './evidence.ts';
 import { victimsIn } from './fault-value.ts';
 import { nodeShapes } from './node-shapes.ts';
 
-/**
- * Evidence that every victim has a new process after the heal and that its clients saw failures.
- */
+/** Evidence that every victim has a new process after the heal and that clients saw failures. */
 export const newProcess: Evidence = {
   name: 'new-process',
   service: 'gone',

@@ -6,9 +6,7 @@ import { MORE_REQUESTS, unasked } from './evidence.ts';
 import { eachAlone, type FaultValue, integerIn, linksIn, linksOf } from './fault-value.ts';
 import { nodeShapes } from './node-shapes.ts';
 
-/**
- * Loss above 25 % acts like a partition, because TCP doubles its timeout on every repeated loss.
- */
+/** Loss above 25 % acts like a partition, because TCP doubles its timeout on every loss. */
 const PERCENT = { min: 5, max: 25 };
 
 /** Evidence that the links dropped packets while a victim had an operation in flight. */

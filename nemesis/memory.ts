@@ -13,9 +13,7 @@ const SPARE_KIB = { min: 512, max: 1024 };
 /** The maximum that a schedule file may specify. */
 const SPARE_BYTES_MAX = 2 ** 40;
 
-/**
- * The kernel charges memory in batches of this size, so a smaller remainder counts as exhausted.
- */
+/** The kernel charges memory in batches of this size, so a smaller remainder is unusable. */
 const MEMORY_PORTION_BYTES = 2 ** 18;
 
 /**

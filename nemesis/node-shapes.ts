@@ -17,10 +17,7 @@ export function largestMinority(nodes: number): number {
 /** The properties of a fault kind that uses the standard victim selections. */
 export interface NodeShapesOptions {
   readonly evidence: readonly Evidence[];
-  /**
-   * Whether a leader that is hit must be replaced. Such a fault lasts until an election has
-   * happened.
-   */
+  /** Whether a leader that is hit must be replaced. Such a fault lasts until the election. */
   readonly deposesLeader: boolean;
   /** The smallest cluster that the fault kind supports. */
   readonly nodesMin: number;

@@ -7,10 +7,7 @@ import { haveNoClients, notFelt } from './evidence.ts';
 import { victimsIn } from './fault-value.ts';
 import { nodeShapes } from './node-shapes.ts';
 
-/**
- * Evidence that the paused nodes responded to no request and that at least one request was
- * affected.
- */
+/** Evidence that the paused nodes sent no response and that a request was affected. */
 const stopped: Evidence = {
   name: 'stopped',
   service: 'gone',

@@ -8,10 +8,7 @@ import { victimsIn } from './fault-value.ts';
 import { newProcess } from './kill.ts';
 import { nodeShapes } from './node-shapes.ts';
 
-/**
- * Evidence that every victim's synced data survived the power failure and its unsynced data did
- * not.
- */
+/** Evidence that every victim kept its synced data and lost its unsynced data. */
 const unsyncedLost: Evidence = {
   name: 'unsynced-lost',
   missing: (fault) =>

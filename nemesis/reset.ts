@@ -33,10 +33,7 @@ const connectionsReset: Evidence = {
       : [`${links.resets ?? 0} connections reset, ${links.connections ?? 0} opened`],
 };
 
-/**
- * Repeatedly resets the victims' peer connections (RST). Data in flight is lost, and the nodes must
- * reconnect.
- */
+/** Repeatedly resets the victims' peer connections (RST), which loses the data in flight. */
 export const reset: Nemesis = {
   kind: 'reset',
   requires: 'links',

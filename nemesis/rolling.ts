@@ -24,10 +24,7 @@ function missingRestart(fault: InjectedFault, node: string): string | undefined 
     : undefined;
 }
 
-/**
- * Evidence that every victim was restarted while all others were serving, and that the cluster
- * stayed available.
- */
+/** Evidence that the victims were restarted one at a time and the cluster stayed available. */
 const restartedInTurn: Evidence = {
   name: 'restarted-in-turn',
   service: 'slow',
@@ -52,10 +49,7 @@ const restartedInTurn: Evidence = {
     }),
 };
 
-/**
- * Evidence that every victim is serving with a different version, confirmed by the node if it
- * reports one.
- */
+/** Evidence that every victim now serves with a different version, as far as it reports one. */
 const versionChanged: Evidence = {
   name: 'version-changed',
   service: 'slow',

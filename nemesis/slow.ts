@@ -7,18 +7,12 @@ import { isHiddenFromClients } from './evidence.ts';
 import { eachAlone, type FaultValue, linksIn, linksOf, nanosecondsIn } from './fault-value.ts';
 import { nodeShapes } from './node-shapes.ts';
 
-/**
- * A round trip over two slow links stays below a one-second election timeout, so the delay alone
- * deposes no leader.
- */
+/** A delayed round trip stays below a one-second election timeout, so it deposes no leader. */
 const DELAY_MS = { min: 50, max: 200 };
 /** The maximum that a schedule file may specify. */
 const DELAY_NS_MAX = 60 * SECOND;
 
-/**
- * Evidence that the links delayed traffic and that an operation on a victim took at least the
- * delay.
- */
+/** Evidence that the links delayed traffic and that an operation on a victim was slowed. */
 const slowed: Evidence = {
   name: 'slowed',
   service: 'slow',

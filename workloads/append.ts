@@ -2,9 +2,7 @@ import type { Workload } from '../src/contracts/workload.ts';
 import { growing, GROWING_SETTINGS, growingEffects } from './elements.ts';
 import { readOf } from './register-keys.ts';
 
-/**
- * Appends to lists. A read returns the entire list and so reveals the order of all earlier appends.
- */
+/** Appends to lists. A read returns the entire list, which reveals the order of the appends. */
 export const append: Workload = {
   name: 'append',
   about: 'appends to lists and reads each list in full',

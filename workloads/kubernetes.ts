@@ -21,20 +21,14 @@ const OBJECTS: WorkloadSetting = {
   isWhole: true,
 };
 
-/**
- * The checker compares all operations of a namespace pairwise, so each namespace gets only this
- * many.
- */
+/** The limit per namespace, since the checker compares its operations pairwise. */
 const OPERATIONS_MAX = 200;
 /** The time to live of leases that expire. etcd grants no less with its default election timeout. */
 const LEASE_SECONDS = 2;
 
 /** The fractions of all operations. The remainder are writes. */
 const SHARES = { list: 0.1, lease: 0.12, watch: 0.25 };
-/**
- * The fractions of writes that use the client's possibly stale cache, that delete, and that attach
- * a lease.
- */
+/** The fractions of writes that use a possibly stale cache, delete, or attach a lease. */
 const WRITES = { cached: 0.3, deleting: 0.25, leased: 0.6 };
 
 /**

@@ -39,10 +39,7 @@ const SEEN_REMEMBERED = 4;
 
 const GET = (key: string): Invocation => ({ f: 'get', key, value: null });
 
-/**
- * Single keys with all operations of a key-value store. Values are strings, so that they can be
- * appended to.
- */
+/** Single keys with all key-value operations. Values are strings, which allows appends. */
 export const kv: Workload = {
   name: 'kv',
   about: 'put, get, delete, compare-and-set and append on string values',

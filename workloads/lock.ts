@@ -23,19 +23,13 @@ const LEASE_MS: WorkloadSetting = {
   isWhole: true,
 };
 
-/**
- * The probabilities that a holder releases or renews its lock. Otherwise it tries to acquire it
- * again.
- */
+/** The probabilities that a holder releases or renews its lock instead of acquiring again. */
 const RELEASE_SHARE = 0.6;
 const RENEW_SHARE = 0.2;
 /** The probability that a client without the lock uses an old token. */
 const OLD_TOKEN_SHARE = 0.15;
 const TOKENS_REMEMBERED = 4;
-/**
- * A non-expiring lock counts as lost after this many failed acquires in a row while no client knows
- * its token.
- */
+/** A non-expiring lock with no known holder is lost after this many failed acquires in a row. */
 const REFUSED_MAX = 8;
 
 /**

@@ -32,10 +32,7 @@ export class HandedOut {
     this.#random = random;
   }
 
-  /**
-   * Draws the next value. Unless a range is set, it is unique, so that a read shows which write it
-   * saw.
-   */
+  /** Draws the next value. By default it is unique, so a read identifies its write. */
   draw(): number {
     const value =
       this.#values === undefined

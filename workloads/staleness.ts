@@ -44,9 +44,7 @@ class Counting implements Generator {
   readonly #dueNs = new Map<number, number>();
   #writer = 0;
   #counters = 1;
-  /**
-   * The counter's value, or the previous one if the last increment was applied without a response.
-   */
+  /** The counter's value, or one less if an increment was applied without a response. */
   #value = 0;
   #refused = 0;
 

@@ -24,9 +24,7 @@ const GROUP_KEYS: WorkloadSetting = {
   isWhole: true,
 };
 
-/**
- * The fraction of mutating transactions that compare values first. The others always take effect.
- */
+/** The fraction of mutating transactions that are conditional on a comparison. */
 const CONDITIONAL_SHARE = 0.5;
 /** The fraction of single-key changes that are deletes. The others are writes. */
 const DELETE_SHARE = 0.1;

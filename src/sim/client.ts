@@ -79,9 +79,7 @@ export function connectTo(
   };
 }
 
-/**
- * Sends a request to the first node, and each retry of the same sequence number to the next node.
- */
+/** Sends a request to the first node, and each retry of it to the next node in turn. */
 function makeAround(
   nodes: readonly SimNode[],
   attemptAt: (node: SimNode, ...asked: Parameters<Attempt>) => Promise<Attempted>,

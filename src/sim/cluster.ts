@@ -201,10 +201,7 @@ export class SimCluster implements Cluster {
     return !this.#hasChanged && this.canBear([...this.unfit, node]);
   }
 
-  /**
-   * The nodes that cannot vote even if they run: their disk is damaged, or was lost and has not
-   * caught up.
-   */
+  /** The nodes that cannot vote because their disk is damaged, or lost and not caught up. */
   get unfit(): readonly NodeId[] {
     const forgetful = this.#forgetful;
     const isBack = forgetful === undefined || isUpToDate(this.node(forgetful).disk);
@@ -283,10 +280,7 @@ export class SimCluster implements Cluster {
     return leader?.id;
   }
 
-  /**
-   * Calls `listener` when a node becomes leader, before the step's output is processed. Returns an
-   * unsubscribe function.
-   */
+  /** Subscribes to elections. `listener` runs before the new leader's output is processed. */
   onElected(listener: (node: NodeId) => void): () => void {
     this.#elected.add(listener);
     return () => void this.#elected.delete(listener);
@@ -304,10 +298,7 @@ export class SimCluster implements Cluster {
     return () => void this.#changing.delete(listener);
   }
 
-  /**
-   * Calls `listener` just before a node reads a chunk of a snapshot file. Returns an unsubscribe
-   * function.
-   */
+  /** Subscribes to snapshot reads. `listener` runs just before a node reads a chunk. */
   onSnapshotRead(listener: (node: NodeId, name: string) => void): () => void {
     this.#snapshotReads.add(listener);
     return () => void this.#snapshotReads.delete(listener);

@@ -1,10 +1,7 @@
 /** A callback that runs at a simulated time. */
 export type Action = () => void;
 
-/**
- * A binary heap of actions ordered by time, then by insertion order. Parallel arrays avoid
- * allocating an object per event.
- */
+/** A min-heap of actions by time, then insertion order. Parallel arrays avoid allocations. */
 export class EventQueue {
   readonly #times: number[] = [];
   readonly #orders: number[] = [];

@@ -28,9 +28,7 @@ export class NodeClock {
     return this.#at(this.#sim.now());
   }
 
-  /**
-   * Returns the earliest simulation time, not before now, at which this clock reaches `localNs`.
-   */
+  /** Returns the earliest simulation time from now at which this clock reaches `localNs`. */
   instantOf(localNs: number): number {
     const aheadNs = Math.ceil((localNs - this.#localNs) / this.#rate);
     let atNs = Math.max(this.#sim.now(), this.#simNs + Math.max(0, aheadNs));

@@ -26,10 +26,7 @@ export const RECOVERY_CALLS: readonly PortCall[] = [
   'Disk.remove',
 ];
 
-/**
- * Whether a process dies before a call takes effect, or after the effect but before the call
- * returns.
- */
+/** Whether a process dies before a call takes effect, or between the effect and the return. */
 export type CrashMoment = 'before' | 'after';
 
 /** Unwinds the stack of a simulated process that died. Only the simulator may catch it. */
@@ -49,10 +46,7 @@ export interface LifePorts {
   readonly whenRunning: (act: () => void) => void;
 }
 
-/**
- * Wraps the ports of one incarnation. After the process dies, every call throws and pending calls
- * never settle.
- */
+/** Wraps an incarnation's ports. After it dies, calls throw and pending calls never settle. */
 export function mortal(ports: {
   readonly life: LifePorts;
   readonly disk: Disk;

@@ -190,10 +190,7 @@ export class SimNode implements Endpoint {
     this.#loseClients(running, isPowerFailure);
   }
 
-  /**
-   * Simulates SIGSTOP: connections stay open and input queues up. Has no effect on a node that is
-   * down.
-   */
+  /** Simulates SIGSTOP on a running node: connections stay open and input queues up. */
   pause(): void {
     if (this.#running === undefined || this.#isPaused) return;
     this.#isPaused = true;

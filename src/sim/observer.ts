@@ -36,10 +36,7 @@ export interface SimObserver {
   stopped?(life: Life, stop: Stop): void;
   /** Called with the inputs and the output of each step of the Raft core. */
   stepped?(life: Life, inputs: readonly Input[], ready: Ready): void;
-  /**
-   * Called when records were appended to a file. They are durable once the file is synced up to
-   * `end` bytes.
-   */
+  /** Called when records are written. They are durable once the file is synced to `end`. */
   written?(life: Life, file: string, end: number, records: readonly WalRecords[]): void;
   /** Called when the first `bytes` of a file have become durable. */
   synced?(node: NodeId, file: string, bytes: number): void;
@@ -55,10 +52,7 @@ export interface SimObserver {
   changeSubmitted?(life: Life, request: number, change: MembershipChange): void;
   /** Called when a node responds to a membership change. */
   changeAnswered?(life: Life, request: number, answer: ChangeAnswer): void;
-  /**
-   * Called for environment events such as a lost message or a clock jump. Used by coverage and
-   * traces.
-   */
+  /** Called for environment events such as a lost message or a clock jump. */
   happened?(what: Happening): void;
 }
 
@@ -76,9 +70,7 @@ export interface Happening {
   readonly message?: Uint8Array;
 }
 
-/**
- * Combines several observers into one. The methods are written out because they run on every event.
- */
+/** Combines several observers into one. The methods are written out for speed. */
 export function tellAll(observers: readonly SimObserver[]): Required<SimObserver> {
   return {
     started(life, restored, tornBytes) {

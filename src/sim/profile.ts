@@ -12,23 +12,15 @@ export interface SimProfile {
   readonly disk: DiskProfile;
   /** The one-way latency between nodes, drawn per message. A connection preserves order. */
   readonly latency: RangeNs;
-  /**
-   * The bytes that a blocked connection buffers before it counts as stalled. Defaults to 64 KiB.
-   */
+  /** The bytes that a blocked connection buffers before it stalls. Defaults to 64 KiB. */
   readonly bufferBytes?: number;
   /** The largest initial clock drift of a node, in parts per million. Defaults to 0. */
   readonly driftPpmMax?: number;
-  /**
-   * The limit on a clock's total drift, in parts per million. Bounded clocks never jump. Unbounded
-   * by default.
-   */
+  /** The optional limit on total clock drift, in parts per million. It also forbids jumps. */
   readonly clockBoundPpm?: number;
   /** The one-way latency between clients and nodes. */
   readonly clientLatency: RangeNs;
-  /**
-   * The delay before a node handles its input. Input that arrives during the delay joins the same
-   * turn.
-   */
+  /** The delay before a node handles input. Input that arrives meanwhile joins the turn. */
   readonly turnNs: number;
   /** The delay before a killed or failed process is restarted, unless it is started earlier. */
   readonly restartNs: RangeNs;
@@ -42,10 +34,7 @@ export type LazyFsync =
 /** The settings shared by all nodes. */
 export interface NodeProfile {
   readonly electionTimeout: RangeNs;
-  /**
-   * A shorter election timeout for restarted nodes, which models a rolling change of the setting.
-   * Unchanged by default.
-   */
+  /** An optional shorter election timeout for restarted nodes, as in a rolling change. */
   readonly nextElectionTimeout?: RangeNs;
   readonly heartbeatIntervalNs: number;
   readonly maxEntriesPerAppend: number;

@@ -11,9 +11,7 @@ const PROMISE_TURNS = 32;
 /** The number of microtask turns to run before an empty event queue counts as a deadlock. */
 const LAST_TURNS = 2000;
 const SETTLED = Promise.resolve();
-/**
- * The number of events between yields to the real event loop: some tens of milliseconds of work.
- */
+/** The number of events between yields to the event loop: tens of milliseconds of work. */
 const BREATH_EVENTS = 8192;
 
 export interface DriveOptions {
@@ -81,10 +79,7 @@ export class Simulation implements Clock {
     this.#queue.add(this.#nowNs + ns, action);
   }
 
-  /**
-   * Declares that the current event settles a promise, so that its continuations run before the
-   * next event.
-   */
+  /** Declares that this event settles a promise, whose continuations must run next. */
   settles(): void {
     this.#hasSettled = true;
   }

@@ -13,17 +13,11 @@ import { isBearable } from './faults/membership.ts';
 import type { ChangeReply } from './node.ts';
 import type { Simulation } from './simulation.ts';
 
-/**
- * The time limit in election timeouts, as in a real run: a change may wait for an election and for
- * new nodes to catch up.
- */
+/** The limit in election timeouts. A change may wait for an election and for catch-up. */
 const ELECTIONS_MAX = 15;
 const AGAIN_NS = 100 * MILLISECOND;
 
-/**
- * Creates the membership control of a simulated cluster. Like an operator, it retries at the
- * current leader.
- */
+/** Creates a membership control that retries at the current leader, like an operator. */
 export function membershipOf(
   sim: Simulation,
   cluster: SimCluster,
@@ -88,10 +82,7 @@ function outcomeOf(reply: ChangeReply): AdminOutcome {
   }
 }
 
-/**
- * Creates the leadership control of a simulated cluster. Like an operator, it retries at the
- * current leader.
- */
+/** Creates a leadership control that retries at the current leader, like an operator. */
 export function leadershipOf(sim: Simulation, cluster: SimCluster): LeadershipControl {
   return { transfer: (to) => transfer(sim, cluster, to) };
 }
@@ -121,9 +112,7 @@ async function transfer(sim: Simulation, cluster: SimCluster, to: Name): Promise
   }
 }
 
-/**
- * Sends one transfer request. It needs a timeout because a machine without power never responds.
- */
+/** Sends one transfer request, with a timeout since a machine without power never responds. */
 function submitted(
   sim: Simulation,
   cluster: SimCluster,

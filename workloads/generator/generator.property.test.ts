@@ -1,6 +1,5 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { Invocation } from '../../src/contracts/client.ts';
 import type { Source } from '../../src/contracts/workload.ts';
 import { makeRandom } from '../../src/lib/prng.ts';
 import { atMost, each, limit } from './base.ts';
@@ -157,7 +156,11 @@ describe('key rotation', () => {
 
   test('a key rotation forwards completions to the source of each key', () => {
     // Without completions, each key would wait forever after its first operation.
-    const source = (key: string): Source => atMost(1, each(() => ({ f: 'read', key, value: null })));
+    const source = (key: string): Source =>
+      atMost(
+        1,
+        each(() => ({ f: 'read', key, value: null })),
+      );
     const options = { weights: [1, 1], keyOps: 30, lastKeysMax: 4, source };
     const keys = new KeyRotation(options, makeRandom('completions'));
     const trace = drive(keys, { clients: 4, seed: 'x', max: 300 });

@@ -10,10 +10,7 @@ export interface KeyRotationOptions {
   readonly weights: readonly number[];
   /** The number of operations per key before a new key replaces it. At least 1. */
   readonly keyOps: number;
-  /**
-   * The number of recent keys that stay unfinished for final reads. At least the number of active
-   * keys.
-   */
+  /** How many recent keys stay unfinished for final reads. It includes all active keys. */
   readonly lastKeysMax: number;
   /** Creates the operations of one key. Each must carry that key. */
   readonly source: (key: string) => Source;
@@ -81,9 +78,7 @@ export class KeyRotation implements Source {
     return [...retired.slice(Math.max(0, retired.length - room)), ...active];
   }
 
-  /**
-   * Returns the keys that neither `next` nor `lastKeys` will use again. Each key is returned once.
-   */
+  /** Returns, once each, the keys that neither `next` nor `lastKeys` will use again. */
   takeFinishedKeys(): readonly string[] {
     const finished = this.#finished;
     this.#finished = [];

@@ -22,10 +22,7 @@ export const FLAWS: Readonly<Record<string, readonly string[]>> = {
   lock: ['two-hold', 'same-token', 'smaller-token', 'old-token-accepted', 'refused-while-free'],
 };
 
-/**
- * With the flaw `forgotten`, a store may lose writes older than this, like a new member that knows
- * only recent writes.
- */
+/** The `forgotten` flaw loses writes older than this, like a member without a snapshot. */
 const OLD_NS = 8 * SECOND;
 
 export interface ObjectsParts {

@@ -7,16 +7,11 @@ import { sendFailure } from '../../report/text/print-failure.ts';
 import { bar, isLive, LiveBlock, type Screen } from '../../report/text/live-block.ts';
 
 const BAR_COLUMNS = 24;
-/**
- * The interval between progress updates on a terminal (`DRAW_NS`) and in other output (`LINE_NS`).
- */
+/** The interval between progress updates on a terminal (`DRAW_NS`) and elsewhere (`LINE_NS`). */
 const DRAW_NS = 200 * MILLISECOND;
 const LINE_NS = 10 * SECOND;
 
-/**
- * Creates a view that redraws one line on a terminal. Elsewhere, and with `--json`, it prints a
- * plain line periodically.
- */
+/** Creates a view that redraws progress on a terminal, and otherwise prints periodic lines. */
 export function makeSimView(
   stream: Screen & Pick<WriteStream, 'isTTY'>,
   flags: { readonly json?: boolean } = {},

@@ -53,10 +53,7 @@ export async function reportFailure(
   return report;
 }
 
-/**
- * Writes `schedule.json` and `shrunk.json` (both valid for `--schedule`), and the trace and history
- * of the shrunk run.
- */
+/** Writes the original and the shrunk schedule, and the trace and history of the shrunk run. */
 async function writeFailureFiles(
   context: SimContext,
   failure: SimFailure,

@@ -50,10 +50,7 @@ export function readSimSchedule(file: string): Scenario {
   });
 }
 
-/**
- * Returns whether the path holds the faults of a `gong run`. A missing file is left to the scenario
- * reader to report.
- */
+/** Returns whether the path exists and holds the faults of a `gong run`. */
 function isOfRun(file: string): boolean {
   if (existsSync(path.join(file, 'manifest.json'))) return true;
   if (statSync(file, { throwIfNoEntry: false })?.isFile() !== true) return false;

@@ -6,10 +6,7 @@ import type { Counts } from './coverage.ts';
 /** The state of a node's snapshots in progress, as tracked by coverage. */
 export interface SeenSnapshots {
   isTaking: boolean;
-  /**
-   * The progress of an incoming snapshot. It resets when the snapshot is aborted or durably
-   * installed.
-   */
+  /** The progress of an incoming snapshot, until it is aborted or durably installed. */
   receiving: 'nothing' | 'chunks' | 'whole';
   /** The number of the write that makes the log reset durable after a snapshot is installed. */
   installing: number;

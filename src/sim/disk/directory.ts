@@ -13,9 +13,7 @@ interface NameChange {
   readonly from?: string;
 }
 
-/**
- * A simulated directory: the names that processes see, the durable names, and the unsynced changes.
- */
+/** A simulated directory with its visible names, durable names and unsynced changes. */
 export class SimDirectory {
   #names = new Map<string, SimFile>();
   readonly #durable = new Map<string, SimFile>();
@@ -83,10 +81,7 @@ export class SimDirectory {
     return changes.map(({ name }) => name);
   }
 
-  /**
-   * Fails a sync: a random subset of the changes up to `sequence` becomes durable, and the rest
-   * never will.
-   */
+  /** Fails a sync: each change up to `sequence` randomly becomes durable or never does. */
   drop(sequence: number, random: Random): NameFate[] {
     return this.#take(sequence).map((change) => this.#decide(change, random));
   }

@@ -120,10 +120,7 @@ export class SimDisk {
     };
   }
 
-  /**
-   * Simulates a process kill. The page cache survives, and each pending call may or may not take
-   * effect.
-   */
+  /** Simulates a kill. The page cache survives, and each pending call may take effect. */
   kill(): void {
     if (!this.#isAttached && this.#calls.size === 0) return;
     this.#isAttached = false;
@@ -239,9 +236,7 @@ export class SimDisk {
     };
   }
 
-  /**
-   * Flips the bits in `mask` of one byte, both in the cache and in the durable data. See `flipBit`.
-   */
+  /** Flips the bits in `mask` of one byte, both in the cache and in the durable data. */
   flip(name: string, at: number, mask: number): void {
     defined(this.#directory.durable.get(name), `file ${name} exists`).flip(at, mask);
     this.#emit({ type: 'flipped', name, at });
@@ -289,9 +284,7 @@ export class SimDisk {
     return ns + debt;
   }
 
-  /**
-   * Returns a PRNG stream for one event, so that removing other events does not change its draws.
-   */
+  /** Returns a PRNG stream for one event, which removing other events does not affect. */
   #forkForEvent(event: string): Random {
     return this.#ports.random.fork(`${event} at ${this.#ports.now()}`);
   }

@@ -55,16 +55,12 @@ export type DiskEvent =
   | { readonly type: 'cache-kept'; readonly name: string; readonly bytes: number }
   /** A read returned cached bytes that a failed sync had dropped. */
   | { readonly type: 'ghost-read'; readonly name: string }
-  /**
-   * The cache evicted bytes that a failed sync had dropped, so reads return the durable data again.
-   */
+  /** The cache evicted bytes that a failed sync had dropped, so reads no longer return them. */
   | { readonly type: 'evicted'; readonly name: string }
   | { readonly type: 'flipped'; readonly name: string; readonly at: number }
   /** All files were deleted. */
   | { readonly type: 'erased' }
-  /**
-   * `borrowed` replaces the files with a copy of another node's, and `given-back` restores them.
-   */
+  /** `borrowed` replaces the files with another node's, and `given-back` restores them. */
   | { readonly type: 'borrowed' }
   | { readonly type: 'given-back' };
 

@@ -25,9 +25,7 @@ export class SimFile {
   #sequence = 0;
   /** The offset of the next append. Preallocated zeros may follow. */
   #end = 0;
-  /**
-   * The length of the durable prefix that matches what was written. A lost write ends the prefix.
-   */
+  /** The length of the durable prefix that matches the writes. A lost write ends it. */
   #intact = 0;
   /** Whether the cache holds data that a failed sync dropped and that no later sync will write. */
   #hasDroppedData = false;
@@ -168,10 +166,7 @@ export class SimFile {
     return shape;
   }
 
-  /**
-   * Stores a write with holes. Sectors are written in any order: at least one is missing, but the
-   * size is updated.
-   */
+  /** Stores a write with at least one sector missing. The file size is still updated. */
   #writeSectors(at: number, bytes: Uint8Array, random: Random): void {
     const first = Math.floor(at / SECTOR_BYTES);
     const last = Math.floor((at + bytes.length - 1) / SECTOR_BYTES);

@@ -3,10 +3,7 @@ import type { CrashMoment, PortCall } from '../node-ports.ts';
 /** A planned crash of a process at a port call. */
 export interface CrashPoint {
   readonly call: PortCall | 'any';
-  /**
-   * The number of the matching call that crashes, starting at 1. The count continues across
-   * restarts.
-   */
+  /** The number of the matching call that crashes, counted from 1 and across restarts. */
   readonly nth: number;
   readonly moment: CrashMoment;
   readonly how: 'kill' | 'power-failure';

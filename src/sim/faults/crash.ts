@@ -17,10 +17,7 @@ export interface CrashFault {
   /** The number of the matching call that crashes, counted from 1 at the start of the fault. */
   readonly nth: number;
   readonly moment: CrashMoment;
-  /**
-   * How many further incarnations also crash, each within its first `nth` calls and so often during
-   * recovery.
-   */
+  /** How many further incarnations also crash, each within its first `nth` calls. */
   readonly again: number;
 }
 

@@ -21,18 +21,12 @@ import {
   type YoungVoterFault,
 } from './young-leader.ts';
 
-export type { AbsurdTermFault } from './absurd-term.ts';
-export type { CopiedDirectoryFault } from './copied-directory.ts';
 export type { CrashFault } from './crash.ts';
-export type { DiskFault, DiskTrouble } from './disk.ts';
-export type { ForgedValuesFault } from './forged-values.ts';
-export type { LostDirectoryFault } from './lost-directory.ts';
-export type { Leavers, MembershipAim, MembershipFault } from './membership.ts';
+export type { MembershipAim, MembershipFault } from './membership.ts';
 export type { MuteLeaderFault } from './mute-leader.ts';
-export type { LinkChoice, LinkTrouble, NetworkFault } from './network.ts';
-export type { TransferFault } from './transfer.ts';
+export type { LinkChoice } from './network.ts';
 export type { Victims } from './victims.ts';
-export type { SnapshotSenderFault, YoungLeaderFault, YoungVoterFault } from './young-leader.ts';
+export type { SnapshotSenderFault, YoungLeaderFault } from './young-leader.ts';
 
 /**
  * A fault that only the simulator can inject, in addition to those of `nemesis/`. It is plain JSON
@@ -66,10 +60,7 @@ export interface ClockFault {
     | { readonly type: 'jump'; readonly aheadNs: number };
 }
 
-/**
- * Cuts the power of all victims at the same time, discarding unsynced data. They restart when the
- * fault ends.
- */
+/** Cuts the power of all victims at once. They lose unsynced data and restart at the heal. */
 export interface PowerFault {
   readonly type: 'power-failure';
   readonly victims: Victims;

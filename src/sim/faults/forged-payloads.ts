@@ -14,10 +14,7 @@ export class Forger {
     forgedBatch((number) => ({ salt: GUESSED_SALT, synced: number })),
   ];
 
-  /**
-   * Returns a value of several sectors with a batch in each, so that a torn write leaves some
-   * intact.
-   */
+  /** Returns a value with a batch in each of several sectors, so some survive a torn write. */
   value(random: Random, bytesMin: number = 0): string {
     const batch = random.pick(this.#batches);
     const filler = 'x'.repeat(random.integer(0, 400));
@@ -27,10 +24,7 @@ export class Forger {
   }
 }
 
-/**
- * Searches for a batch whose bytes are all ASCII and so survive UTF-8 encoding. About one in
- * several hundred qualifies.
- */
+/** Searches for an all-ASCII batch, which survives UTF-8. One in several hundred qualifies. */
 function forgedBatch(sealOf: (number: number) => Seal | undefined): string {
   for (let low = 1; ; low++) {
     const ascii = (low & 0x7f) + ((low >> 7) & 0x7f) * 2 ** 8 + (low >> 14) * 2 ** 16;

@@ -2,10 +2,10 @@ import { expect, test } from 'vitest';
 import { SECOND } from '../../lib/duration.ts';
 import { makeRandom } from '../../lib/prng.ts';
 import { nodeId } from '../../raft/core/types.ts';
-import { injectFault, type LostDirectoryFault } from './faults.ts';
+import { injectFault, type SimFault } from './faults.ts';
 import { smallCluster } from '../testing/small-cluster.ts';
 
-const fault: LostDirectoryFault = { type: 'lost-directory', victims: 'all' };
+const fault: SimFault = { type: 'lost-directory', victims: 'all' };
 const random = makeRandom('lost');
 
 test('a second node cannot lose its directory until the first has caught up', async () => {

@@ -8,10 +8,7 @@ import type { SimCluster } from '../cluster.ts';
 /** Which voters a change removes: the leader first, only followers, or any. */
 export type Leavers = 'leader' | 'follower' | 'any';
 
-/**
- * A membership change relative to the voters at injection time. Counts are capped by the available
- * nodes.
- */
+/** A membership change relative to the current voters. The available nodes cap the counts. */
 export type MembershipAim =
   | { readonly type: 'add'; readonly count: number }
   | { readonly type: 'remove'; readonly count: number; readonly of: Leavers }
@@ -58,18 +55,13 @@ function votersOf({ nodes, configuration }: SimCluster): readonly Name[] {
   return nodes.filter((node) => configuration.voters.includes(nodeId(node)));
 }
 
-/**
- * Returns whether damaged disks would be a minority of `voters`. Raft guarantees nothing otherwise.
- */
+/** Returns whether damaged disks would be a minority of `voters`, as Raft requires. */
 export function isBearable({ damaged }: SimCluster, voters: readonly Name[]): boolean {
   const lost = voters.filter((voter) => damaged.has(nodeId(voter))).length;
   return voters.length > 0 && 2 * lost < voters.length;
 }
 
-/**
- * Returns the new voters, or undefined if nothing would change or damaged disks would be a
- * majority.
- */
+/** Returns the new voters, or undefined if they are unchanged or mostly damaged. */
 function aimed(
   cluster: SimCluster,
   aim: MembershipAim,

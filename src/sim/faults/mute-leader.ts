@@ -16,9 +16,7 @@ export interface MuteLeaderFault {
   readonly type: 'mute-leader';
   /** The trigger. Defaults to `elected`. */
   readonly once?: 'elected' | 'changing-members';
-  /**
-   * The maximum delay from the trigger to the muting. Half of the leaders are muted without delay.
-   */
+  /** The maximum delay before a leader is muted. Half of the leaders get no delay. */
   readonly afterNsMax: number;
   /** The maximum duration of each muting. */
   readonly lastsNsMax: number;

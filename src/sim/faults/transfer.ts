@@ -3,9 +3,7 @@ import type { Random } from '../../lib/prng.ts';
 import type { SimCluster } from '../cluster.ts';
 import { type Victims, victimsOf } from './victims.ts';
 
-/**
- * Sends a leadership transfer request to a random node (thesis §3.10). There is nothing to heal.
- */
+/** Sends a leadership transfer request to a random node (thesis §3.10). */
 export interface TransferFault {
   readonly type: 'transfer';
   /** The first of these nodes is the target. If omitted, the leader chooses. */

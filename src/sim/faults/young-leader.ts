@@ -9,10 +9,7 @@ import type { RangeNs } from '../profile.ts';
 interface Death {
   readonly how: 'kill' | 'power-failure';
   readonly call: PortCall | 'any';
-  /**
-   * The crash happens at a random matching call, from the first to the `nthMax`th after the
-   * trigger.
-   */
+  /** The crash happens at a random one of the next `nthMax` matching calls. */
   readonly nthMax: number;
   readonly moment: CrashMoment;
 }

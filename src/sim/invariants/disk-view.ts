@@ -26,9 +26,7 @@ export class DiskView {
   /** The last position of each durable snapshot, intact or damaged, by file name. */
   readonly #snapshots = new Map<string, LogPosition>();
   #partGoneNs = -Infinity;
-  /**
-   * Whether the page cache was lost since the last write, so that recovery reads only durable data.
-   */
+  /** Whether the page cache was lost, so that recovery reads only durable data. */
   isCacheLost = false;
   /** The unsynced batches in write order, which is also recovery order. */
   #unsynced: Batch[] = [];
@@ -39,10 +37,7 @@ export class DiskView {
   #isMoreSynced = false;
   /** The files that batches were written to. */
   readonly #written = new Set<string>();
-  /**
-   * The files that were synced without a reported batch, because recovery copied its findings
-   * there.
-   */
+  /** The files that recovery wrote and synced without reporting a batch. */
   readonly #renewed = new Set<string>();
 
   /** @param first - the node's initial configuration */
@@ -96,10 +91,7 @@ export class DiskView {
     this.#partGoneNs = atNs;
   }
 
-  /**
-   * Records that a snapshot file is durable, or no longer is if `bytes` is 0. Returns whether it is
-   * new.
-   */
+  /** Records that a snapshot file is durable (gone if `bytes` is 0). Returns true if new. */
   snapshotSynced(file: string, last: LogPosition, bytes: number, atNs: number = Infinity): boolean {
     // A snapshot of the same position is replacing this one, which counts until the rename is
     // durable.
@@ -110,10 +102,7 @@ export class DiskView {
     return isNew;
   }
 
-  /**
-   * The end of the log after any crash. If the log lacks the newest snapshot's last entry, that
-   * entry is the end.
-   */
+  /** The last position that survives any crash, in the log or else in the newest snapshot. */
   get last(): LogPosition {
     const { snapshot, log } = this;
     if (snapshot === undefined || log.holds(snapshot)) return log.last;
@@ -152,10 +141,7 @@ export class DiskView {
     return false;
   }
 
-  /**
-   * Marks everything that recovery found as durable, since recovery synced it in place or in a new
-   * file.
-   */
+  /** Marks the recovered batches as durable, since recovery synced or copied them. */
   #settle(): void {
     for (const batch of this.#unsynced) replay(this, batch);
     this.#unsynced = [];
@@ -174,10 +160,7 @@ export class DiskView {
   }
 }
 
-/**
- * Returns whether the records come from a step. A node also writes settings and its newcomer flag
- * on its own.
- */
+/** Returns whether the records come from a step, unlike settings and the newcomer flag. */
 function isOfStep({ hardState, base, entries = [] }: WalRecords): boolean {
   return hardState !== undefined || base !== undefined || entries.length > 0;
 }

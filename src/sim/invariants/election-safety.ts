@@ -9,10 +9,7 @@ import type { Report } from './report.ts';
  */
 export function makeElectionSafety(report: Report): {
   elected(view: NodeView): void;
-  /**
-   * Forgets the terms after `above` that the node led as sole voter and that reached neither its
-   * disk nor a peer.
-   */
+  /** Forgets the terms after `above` that a sole voter led but never made durable. */
   forget(node: NodeId, above: number): void;
 } {
   const leaders = new Map<number, Pick<NodeView, 'node' | 'life'>>();

@@ -34,9 +34,7 @@ export class EntryTree {
     return known;
   }
 
-  /**
-   * Forgets the entries that the node created after `aboveTerm`, since no node has them any more.
-   */
+  /** Forgets the node's own entries after `aboveTerm`, which no node has any more. */
   forget(node: NodeId, aboveTerm: number): void {
     const kept = (known: KnownEntry | undefined): KnownEntry | undefined => {
       if (known === undefined) return undefined;

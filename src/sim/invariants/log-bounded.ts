@@ -10,10 +10,7 @@ const KEPT = 6;
 /** The allowance for entries that arrive while a snapshot is written. */
 const ALLOWED_BYTES = 1024 * 1024;
 
-/**
- * Returns the limit on a node's in-memory log, or Infinity if the settings limit only the entry
- * count.
- */
+/** Returns the byte limit of an in-memory log, or Infinity if only entries are limited. */
 export function logBytesMax(settings: SnapshotSettings | undefined): number {
   const { thresholdBytes = Infinity, trailingBytes = Infinity } = settings ?? {};
   return KEPT * (thresholdBytes + trailingBytes) + ALLOWED_BYTES;

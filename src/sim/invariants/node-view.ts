@@ -42,9 +42,7 @@ export class NodeView {
     return this.#lost.length > 0;
   }
 
-  /**
-   * Drops the lost disks once the node may vote again. Returns whether that happened in this call.
-   */
+  /** Drops the lost disks once the node may vote again, and returns whether it just did. */
   remembers(): boolean {
     if (!this.isForgetful || !this.disk.isSettled) return false;
     this.#lost = [];

@@ -22,16 +22,12 @@ export function makeReadConfirmed(
 } {
   /** A logical clock that counts the steps of all nodes. */
   let steps = 0;
-  /**
-   * The step in which each node last heard from each term's leader. A term has one leader (§5.2).
-   */
+  /** The step in which each node last heard from the single leader (§5.2) of each term. */
   const heard = new Map(views.map(({ node }) => [node, new Map<number, number>()]));
   /** The steps in which each node received its reads and sent its read index requests. */
   const came = new Map(views.map(({ node }) => [node, new Map<RequestId, number>()]));
   const asked = new Map(views.map(({ node }) => [node, new Map<number, number>()]));
-  /**
-   * The step that sent the newest read index request whose response is among the current inputs.
-   */
+  /** The step that sent the newest read index request answered in the current step. */
   let answeredAt = 0;
   const mustBeHeard = (
     { node, term, log }: NodeView,

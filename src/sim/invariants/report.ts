@@ -35,10 +35,7 @@ export type InvariantName =
   | 'own-directory'
   | 'node-failed';
 
-/**
- * The invariants that are checked after every event of a simulated run, with their source and
- * description.
- */
+/** The invariants that are checked after every event of a simulated run. */
 export const INVARIANTS: Readonly<
   Record<InvariantName, { readonly section: string; readonly description: string }>
 > = {
@@ -191,10 +188,7 @@ export interface InvariantPorts {
   fail(error: Error): void;
 }
 
-/**
- * Creates a reporter that ends the run at the first violation and ignores later ones, which are its
- * consequences.
- */
+/** Creates a reporter that ends the run at the first violation and ignores its consequences. */
 export function makeReport(
   stage: InvariantPorts,
   onBroken: (violation: Violation) => void,

@@ -87,9 +87,7 @@ export function ownVoteIsOnDisk(
   report('vote-kept', [node], sentence);
 }
 
-/**
- * Implements the up-to-date rule of §5.4.1 independently of the node, whose rule may be the bug.
- */
+/** Implements the up-to-date rule of §5.4.1 independently, as the node's rule may be buggy. */
 export function wouldVoteFor(candidate: LogPosition, voter: LogPosition): boolean {
   if (candidate.term !== voter.term) return candidate.term > voter.term;
   return candidate.index >= voter.index;

@@ -11,10 +11,7 @@ export interface LivenessFigures {
   readonly failedRequests: number;
   /** The number of elections started. */
   readonly elections: number;
-  /**
-   * The number of elections started while a leader had a quorum and was not transferring leadership
-   * (thesis §9.6).
-   */
+  /** The number of elections that disrupted a leader with a quorum (thesis §9.6). */
   readonly needlessElections: number;
   /** The longest time without an active leader while a quorum was connected. */
   readonly leaderlessNsMax: number;
@@ -35,10 +32,7 @@ interface Seen {
   isUp: boolean;
 }
 
-/**
- * Fractions of the minimum election timeout: how long a response keeps a leader active, and the
- * sampling interval.
- */
+/** The activity window and the sampling interval, as fractions of the election timeout. */
 const HEARD = 1 / 2;
 const ASKED = 1 / 8;
 

@@ -1,16 +1,19 @@
 import { nodeId as name, type NodeId as Name } from '../../contracts/names.ts';
-import { SECOND } from '../../lib/duration.ts';
 import { nodeId, type NodeId } from '../../raft/core/types.ts';
 import { TIMED_OUT } from '../../raft/driver/pending.ts';
 import type { SimCluster } from '../cluster.ts';
-import { followedLeader, livenessBounds, missed, proveLiveness, standings } from './liveness.ts';
+import {
+  followedLeader,
+  livenessBounds,
+  missed,
+  proveLiveness,
+  seconds,
+  standings,
+} from './liveness.ts';
 import type { SimProfile } from '../profile.ts';
 import type { Simulation } from '../simulation.ts';
 
-/**
- * A log that retains at most this many entries is compacted in every round trip under `WRITERS`
- * clients.
- */
+/** Under `WRITERS` clients, a log of at most this many entries is compacted every round trip. */
 const KEPT_MAX = 30;
 const WRITERS = 2 * KEPT_MAX;
 
@@ -75,10 +78,7 @@ async function write(
   }
 }
 
-/**
- * Returns the time bound for a snapshot transfer, assuming that the window admits one chunk at a
- * time.
- */
+/** Returns the time bound for a snapshot transfer that sends one chunk at a time. */
 export function catchUpBoundNs(profile: SimProfile, nodes: number, bytes: number): number {
   const { latency, turnNs, disk, node } = profile;
   const { chunkBytes = Infinity, windowBytes = Infinity } = node.snapshots ?? {};
@@ -148,8 +148,4 @@ async function read(sim: Simulation, cluster: SimCluster, at: Name, work: Work):
       nodes: [nodeId(at)],
     });
   }
-}
-
-function seconds(ns: number): string {
-  return `${(ns / SECOND).toFixed(1)} s`;
 }

@@ -72,10 +72,7 @@ function spreadOf({ minNs, maxNs }: RangeNs): number {
 /** The measured recovery of a cluster after the last heal. */
 export interface LivenessProof {
   readonly bounds: LivenessBounds;
-  /**
-   * The time until a quorum followed a leader. `progressNs` is the further time until a command
-   * succeeded.
-   */
+  /** The times until a quorum followed a leader, and from then until a command succeeded. */
   readonly leaderNs: number;
   readonly progressNs: number;
 }
@@ -209,6 +206,6 @@ export function standings(cluster: SimCluster): string {
     .join('; ');
 }
 
-function seconds(ns: number): string {
+export function seconds(ns: number): string {
   return `${(ns / SECOND).toFixed(1)} s`;
 }

@@ -57,10 +57,7 @@ function leadershipOf(
   return { node, term };
 }
 
-/**
- * Checks liveness while the leader is down, provided that the other nodes are a quorum. The leader
- * is restarted afterwards.
- */
+/** Stops the leader if a quorum remains, checks liveness, and restarts the leader. */
 export async function proveLivenessWithoutLeader(
   sim: Simulation,
   cluster: SimCluster,

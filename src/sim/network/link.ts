@@ -15,33 +15,21 @@ const BACKOFF_NS = { first: 20 * MILLISECOND, max: 500 * MILLISECOND };
 const LASTING_NS = SECOND;
 const DIAL_TIMEOUT_NS = SECOND;
 const STALL_TIMEOUT_NS = 5 * SECOND;
-/**
- * The longest time until the kernel retransmits unacknowledged data, and so discovers a half-open
- * connection.
- */
+/** The longest time until a TCP retransmission discovers a half-open connection. */
 const RETRANSMIT_NS_MAX = SECOND;
-/**
- * The longest time until a healed link has a working connection, whatever the state of the previous
- * one.
- */
+/** The longest time until a healed link has a working connection again. */
 export const RECONNECT_NS_MAX: number =
   STALL_TIMEOUT_NS + RETRANSMIT_NS_MAX + DIAL_TIMEOUT_NS + 2 * BACKOFF_NS.max;
 
 /** The network's interface to a node. */
 export interface Endpoint {
   readonly node: NodeId;
-  /**
-   * `down` means that the process is gone. `off` means that the machine has no power and sends no
-   * resets.
-   */
+  /** `down` means that the process is gone. `off` means no power, and so no TCP resets. */
   readonly state: 'up' | 'down' | 'off';
   receive(from: NodeId, bytes: Uint8Array): void;
   /** Called when the connection to `peer` is lost, possibly along with recent messages. */
   disconnected(peer: NodeId): void;
-  /**
-   * Runs `act` in the node's process. It is deferred while the process is paused and dropped if the
-   * process dies.
-   */
+  /** Runs `act` in the node's process: deferred while it is paused, dropped if it dies. */
   whenRunning(act: () => void): void;
 }
 
@@ -105,10 +93,7 @@ export class Link {
     this.#dialNow();
   }
 
-  /**
-   * Handles the death of the sender. Its kernel still sends buffered data, unless the machine lost
-   * power.
-   */
+  /** Handles the sender's death. Its kernel still sends buffered data if it has power. */
   senderLeft(): void {
     this.#dial += 1;
     this.#outgoing = undefined;
@@ -116,10 +101,7 @@ export class Link {
     for (const connection of this.#connections) connection.senderLeft(isOff);
   }
 
-  /**
-   * Handles the death of the receiver. Its kernel resets the connections, unless the machine lost
-   * power.
-   */
+  /** Handles the receiver's death. Its kernel resets the connections if it has power. */
   receiverLeft(): void {
     const isOff = this.#options.to.state === 'off';
     for (const connection of this.#connections) {
@@ -241,9 +223,7 @@ export class Link {
     this.#dialLater();
   }
 
-  /**
-   * Half of the backoff is random, so that nodes that lost the same peer do not redial in lockstep.
-   */
+  /** Redials after a half-random backoff, so that nodes do not redial in lockstep. */
   #dialLater(): void {
     const { sim, from } = this.#options;
     const dial = this.#dial;

@@ -20,15 +20,10 @@ export interface SimNetworkParts {
   readonly happened: (what: Happening) => void;
 }
 
-/**
- * The simulated links between nodes. `control` offers the faults of a real cluster, and `trouble`
- * adds per-message faults.
- */
+/** The simulated links between nodes, with the faults of a real cluster and message faults. */
 export class SimNetwork {
   readonly control: LinkControl;
-  /**
-   * Set once a fault has injected an invalid message. Until then, an undecodable message is a bug.
-   */
+  /** Whether a fault has injected an invalid message. Otherwise such a message is a bug. */
   hasInvalidMessages = false;
   readonly #options: SimNetworkParts;
   readonly #endpoints: Endpoint[] = [];

@@ -4,9 +4,7 @@ import type { RangeNs } from '../profile.ts';
 import type { Simulation } from '../simulation.ts';
 import type { Scenario } from './scenario.ts';
 
-/**
- * Returns the intervals without an active fault, in order, relative to the start of the clients.
- */
+/** Returns the intervals without an active fault, relative to the start of the clients. */
 export function calmTimes({ faults, durationNs }: Scenario): readonly RangeNs[] {
   const calm: RangeNs[] = [];
   let freeNs = 0;

@@ -18,9 +18,7 @@ export interface CorpusEntry {
   readonly about: string;
   /** The version of the node in which it failed. */
   readonly foundIn: string;
-  /**
-   * The planted bug with which the scenario must still fail, or null for a real bug that was fixed.
-   */
+  /** The planted bug that must still fail the scenario, or null for a fixed real bug. */
   readonly defect: string | null;
   /** The id of the violated invariant. */
   readonly finds: string;

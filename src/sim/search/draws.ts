@@ -22,10 +22,7 @@ export function weighted<T>(random: Random, choices: readonly (readonly [number,
   return random.pick(choices)[1];
 }
 
-/**
- * Draws a range whose lower end is within the bounds and whose upper end is at most `spread` times
- * the lower.
- */
+/** Draws a range that starts within the bounds and ends at most `spread` times higher. */
 export function rangeNs(
   random: Random,
   { minNs, maxNs, spread }: RangeNs & { readonly spread: number },

@@ -1,3 +1,4 @@
+import type { Json } from '../../../checker/index.ts';
 import { nodeId as name, type NodeId as Name } from '../../contracts/names.ts';
 import type { NemesisShape, ResolvedFault } from '../../contracts/nemesis.ts';
 import { assertNever, defined } from '../../lib/assert.ts';
@@ -8,7 +9,6 @@ import type { SimCluster } from '../cluster.ts';
 import { injectFault, type Victims } from '../faults/faults.ts';
 import type { SimObserver } from '../observer.ts';
 import type { Simulation } from '../simulation.ts';
-import { inWords } from './fault-words.ts';
 import type { FaultKind, PinnedFault, ScheduledFault } from './scenario.ts';
 
 /** Called when a nemesis fault starts, with its resolved victims. */
@@ -52,12 +52,10 @@ export async function letHappen(
   await sim.sleep(fault.durationNs, ended);
 }
 
-/**
- * Describes a fault for traces: `partition:leader (groups ((n1) (n2 n3)))`, `disk slow, leader`.
- */
+/** Describes a fault for traces, for example as `disk slow, leader`. */
 export function describe(what: FaultKind, resolved?: ResolvedFault): string {
   if (what.type === 'nemesis') {
-    const how = resolved === undefined ? '' : ` ${inWords(resolved.value)}`;
+    const how = resolved === undefined ? '' : ` ${formatValue(resolved.value)}`;
     return `${what.kind}:${what.shape}${how}`;
   }
   const { fault } = what;
@@ -103,6 +101,16 @@ export function describe(what: FaultKind, resolved?: ResolvedFault): string {
     default:
       return assertNever(fault);
   }
+}
+
+/** Formats a fault value for traces as an S-expression, such as `(groups ((n1) (n2 n3)))`. */
+function formatValue(json: Json): string {
+  if (json === null || typeof json !== 'object') return String(json);
+  if (Array.isArray(json)) return `(${json.map((item: Json) => formatValue(item)).join(' ')})`;
+  const fields = Object.entries(json).map(([name, value = null]: [string, Json | undefined]) => {
+    return `${name} ${formatValue(value)}`;
+  });
+  return `(${fields.join(' ')})`;
 }
 
 function who(victims: Victims): string {
@@ -163,10 +171,7 @@ export function namesKnown(
   }
 }
 
-/**
- * Returns undefined if no victims can be chosen now, because there is no leader or there are too
- * few voters.
- */
+/** Chooses the victims. Returns undefined without a needed leader or enough voters. */
 function resolve(
   cluster: SimCluster,
   what: { readonly kind: string; readonly shape: string },

@@ -9,9 +9,7 @@ import type { Constraints } from './swarm/swarm.ts';
 const PROGRAM = new URL('./pool-thread.ts', import.meta.url);
 /** The heap limit of a worker. A run holds its history, logs and disks in memory. */
 const HEAP_MEBIBYTES_MAX = 1024;
-/**
- * The silence after which a worker counts as stuck. A healthy one reports several times per second.
- */
+/** The silence after which a worker counts as stuck. It should report every 200 ms. */
 const PATIENCE_NS = 120 * SECOND;
 
 export interface LaneOptions {

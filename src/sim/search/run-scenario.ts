@@ -47,10 +47,7 @@ export interface ScenarioOptions {
   readonly observe?: (sim: Simulation) => readonly SimObserver[];
   /** Disables invariants and liveness checks, to show what the history checker finds alone. */
   readonly checksHistoryOnly?: boolean;
-  /**
-   * Whether to check the history. Defaults to true; a search for an invariant violation can skip
-   * the work.
-   */
+  /** Whether to check the history (the default). Shrinking an invariant failure skips it. */
   readonly isHistoryDecided?: boolean;
   /** The run throws if it needs more events than this. */
   readonly eventsMax?: number;
@@ -169,10 +166,7 @@ function illegal(verdict: HistoryVerdict | undefined, atNs: number): Violation |
   };
 }
 
-/**
- * Reports progress about once per simulated second. It schedules no events, so it does not affect
- * the run.
- */
+/** Reports progress once per simulated second, without scheduling any event. */
 function progress(sim: Simulation, tell: ScenarioOptions['onProgress']): readonly SimObserver[] {
   if (tell === undefined) return [];
   let nextNs = SECOND;
@@ -192,9 +186,7 @@ interface Play {
   readonly history: MemoryHistory;
   readonly injected: InjectedFault[];
   readonly began: { atNs: number };
-  /**
-   * Returns whether a disk lost writes as `raft.fsync` allows. Liveness is then no longer required.
-   */
+  /** Returns whether a disk lost writes as `raft.fsync` allows, which waives liveness. */
   readonly hasLost: () => boolean;
   readonly options: ScenarioOptions;
 }

@@ -18,10 +18,7 @@ export interface ScriptOptions extends Omit<ClientPorts, 'connect'> {
   readonly ended: AbortSignal;
 }
 
-/**
- * Runs each operation on its own client at its scheduled time, so that removing one operation
- * shifts none of the others.
- */
+/** Runs each operation on its own client, so that removing one shifts none of the others. */
 export function performScript(
   operations: readonly ScheduledOperation[],
   options: ScriptOptions,

@@ -21,10 +21,7 @@ export interface HistoryVerdict {
   readonly operations: number;
 }
 
-/**
- * The work budget per key, in deadline checks. The search takes a few thousand steps between two
- * checks.
- */
+/** The work budget per key, in deadline checks of a few thousand search steps each. */
 const LOOKS_MAX = 400;
 const MEMORY_BYTES_MAX = 256 * 1024 * 1024;
 

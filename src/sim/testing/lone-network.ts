@@ -16,9 +16,7 @@ export interface Received {
   readonly atNs: number;
 }
 
-/**
- * A test fixture with a simulated network whose nodes only record the messages that they receive.
- */
+/** A simulated network whose nodes only record the messages that they receive. */
 export class LoneNetwork {
   readonly sim: Simulation;
   readonly network: SimNetwork;

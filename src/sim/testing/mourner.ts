@@ -6,10 +6,7 @@ export interface Mourner extends SimObserver {
   readonly ghosts: readonly string[];
 }
 
-/**
- * Creates an observer that records every stop, and every event of an incarnation that is not
- * running.
- */
+/** Creates an observer that records stops, and events of incarnations that are not running. */
 export function mourner(): Mourner {
   const stops: { life: Life; stop: Stop }[] = [];
   const ghosts: string[] = [];

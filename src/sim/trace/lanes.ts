@@ -85,9 +85,7 @@ export class Lanes {
   }
 }
 
-/**
- * Converts `Raft §5.2` to `Raft section 5.2` and escapes other non-ASCII characters as JSON does.
- */
+/** Converts `§5.2` to `section 5.2` and escapes other non-ASCII characters as JSON does. */
 function ascii(text: string): string {
   return onOneLine(text.replaceAll('§§', 'sections ').replaceAll('§', 'section ')).replaceAll(
     /[^\u0020-\u007E]/g,

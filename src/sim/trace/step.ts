@@ -31,16 +31,12 @@ const ROLE_LETTERS: Readonly<Record<Role, string>> = {
   leader: 'L',
 };
 
-/**
- * Formats a node's lane: `L3 12/14` is the leader of term 3 with commit index 12 and last index 14.
- */
+/** Formats a node's lane: `L3 12/14` leads term 3 with commit index 12 and last index 14. */
 export function cell({ role, term, commitIndex, lastIndex }: Known): string {
   return `${ROLE_LETTERS[role]}${term} ${commitIndex}/${lastIndex}`;
 }
 
-/**
- * Describes the effects of a step, omitting heartbeats and their responses, and updates `known`.
- */
+/** Describes the effects of a step, except for heartbeat traffic, and updates `known`. */
 export function effects(node: NodeId, known: Known, ready: Ready): string[] {
   const told = [
     ...roleEffects(node, known, ready),
@@ -199,9 +195,7 @@ function isAwaited({ preVote }: VoteResponse, { role }: Known): boolean {
   return role === (preVote ? 'pre-candidate' : 'candidate');
 }
 
-/**
- * Returns whether the input is a cause of the step's effects. Other inputs of the step are omitted.
- */
+/** Returns whether the input caused the step's effects. Other inputs are omitted. */
 export function explains(input: Input, known: Known, ready: Ready): boolean {
   if (input.type === 'propose') return ready.accepted.length === 0;
   if (input.type !== 'message') return false;
@@ -213,10 +207,7 @@ export function explains(input: Input, known: Known, ready: Ready): boolean {
   return ready.commitIndex > known.commitIndex && message.result.matchIndex > known.commitIndex;
 }
 
-/**
- * Describes the messages that a step sends, grouping equal ones: `>n2 n3 append t3 prev 4@3 [5@3
- * noop] commit 4`.
- */
+/** Describes the messages that a step sends, grouping equal messages to several nodes. */
 export function sent(envelopes: readonly Envelope[]): string[] {
   const groups = new Map<string, NodeId[]>();
   for (const { to, message } of envelopes) {

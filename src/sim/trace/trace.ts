@@ -12,9 +12,7 @@ import { cell, effects, explains, isTold, type Known, sent, written } from './st
 import * as say from './words.ts';
 import type { Violation } from '../violation.ts';
 
-/**
- * The version of the trace format. Increment it whenever the layout or meaning of a line changes.
- */
+/** The trace format version. Increment it when the layout or meaning of a line changes. */
 export const TRACE_VERSION = 1;
 
 /**
@@ -33,9 +31,7 @@ export interface TraceOptions {
   readonly sink: (line: string) => void;
 }
 
-/**
- * The events that the `story` level omits, because they are frequent or evident from their effects.
- */
+/** The events that the `story` level omits as frequent or evident from their effects. */
 const HUSHED: ReadonlySet<string> = new Set([
   'connection-made',
   'connection-half-open',

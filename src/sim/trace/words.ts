@@ -63,10 +63,7 @@ function content({ kind, data, client }: Entry): string {
   }
 }
 
-/**
- * Formats a configuration as `n1 n2 n3`, or `n1 n2 n3 -> n3 n4 n5` while joint. Learners follow a
- * `+`.
- */
+/** Formats voters as `n1 n2 n3`, or `n1 n2 -> n2 n3` while joint. Learners follow a `+`. */
 export function configuration({ voters, outgoing, learners }: Configuration): string {
   const old = outgoing.length === 0 ? '' : `${outgoing.join(' ')} -> `;
   const learning = learners.length === 0 ? '' : ` + ${learners.join(' ')}`;

@@ -215,9 +215,7 @@ export class ToldCluster {
     return this;
   }
 
-  /**
-   * Elects a node in term `at` with durable votes from a majority, and appends `own` to its log.
-   */
+  /** Elects a node in term `at` with durable votes, and appends `own` to its log. */
   elect(
     id: string,
     at: number,

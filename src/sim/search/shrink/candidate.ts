@@ -14,10 +14,7 @@ export interface Candidate {
   readonly scenario: Scenario;
   /** Whether the candidate is worth keeping even if its run is slightly longer. */
   readonly isSimpler?: boolean;
-  /**
-   * The approximate fraction of the run that is removed. Larger reductions are retried with more
-   * seeds.
-   */
+  /** The approximate fraction of the run removed. Larger reductions get more seeds. */
   readonly share?: number;
   /** The minimum number of other seeds to try, for a candidate that is effectively a new run. */
   readonly seeds?: number;

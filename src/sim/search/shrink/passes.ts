@@ -104,10 +104,7 @@ function* fewerFaults(best: () => Failing): Generator<Candidate, void, boolean> 
   });
 }
 
-/**
- * Replaces the workload with a script of the recorded operations, so that single operations can be
- * removed.
- */
+/** Replaces the workload with its recorded operations, so that single ones can be removed. */
 function* nameOperations(best: () => Failing): Generator<Candidate, void, boolean> {
   const { scenario, result } = best();
   if (scenario.load.operations !== undefined) return;

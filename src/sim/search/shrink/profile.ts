@@ -22,9 +22,7 @@ const PLAIN: SimProfile = {
   },
 };
 
-/**
- * A disk that is slower than the network, which immediately exposes messages sent before an fsync.
- */
+/** A disk slower than the network, which exposes messages that are sent before an fsync. */
 const SLOW_DISK: SimProfile['disk'] = { ...PLAIN.disk, sync: always(10 * MILLISECOND) };
 
 /**

@@ -17,10 +17,7 @@ export interface ScheduleSize {
   readonly simulatedNs: number;
 }
 
-/**
- * The limits of shrinking. There is no time limit, so the result does not depend on the machine's
- * speed.
- */
+/** The limits of shrinking. They exclude time, so that the result is deterministic. */
 export interface ShrinkBudget {
   /** The maximum number of runs. */
   readonly tries: number;
@@ -43,9 +40,7 @@ export interface ShrinkOptions {
   readonly budget?: ShrinkBudget | undefined;
   /** Stops shrinking and returns the smallest scenario so far. */
   readonly signal?: AbortSignal | undefined;
-  /**
-   * Called before and during each run to yield to the event loop. It may throw to abort the run.
-   */
+  /** Called before and during each run to yield to the event loop. It may throw to abort. */
   readonly yieldToEventLoop?: (() => Promise<void>) | undefined;
   readonly onProgress?: ((progress: ShrinkProgress) => void) | undefined;
   /** Replaces `runScenario`. It must throw if the scenario cannot run or exceeds `eventsMax`. */
@@ -63,10 +58,7 @@ export interface Shrunk {
   readonly events: number;
   /** The accepted reductions, in order. */
   readonly steps: readonly string[];
-  /**
-   * Whether no pass can reduce the scenario further. False if the budget or the signal stopped
-   * shrinking.
-   */
+  /** Whether no pass can reduce the scenario further. False if shrinking stopped early. */
   readonly isFixedPoint: boolean;
 }
 
@@ -130,9 +122,7 @@ export function sizeOf(scenario: Scenario, result: ScenarioResult): ScheduleSize
   };
 }
 
-/**
- * Estimates the effort of reading a failure: an event costs little, and a fault or node costs much.
- */
+/** Estimates the effort of reading a failure: faults and nodes cost far more than events. */
 function cost({ scenario, result }: Failing): number {
   const { events, operations, faults, nodes } = sizeOf(scenario, result);
   return events + 100 * operations + 1000 * faults + 1000 * nodes;

@@ -7,10 +7,7 @@ export interface Stretch {
   readonly toNs: number;
 }
 
-/**
- * Removes an interval from a scenario: faults and operations inside it are dropped, and later ones
- * move earlier.
- */
+/** Removes an interval with its faults and operations, and moves later ones earlier. */
 export function cutTime(scenario: Scenario, stretch: Stretch): Scenario {
   const { fromNs, toNs } = stretch;
   const lengthNs = toNs - fromNs;

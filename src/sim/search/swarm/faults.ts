@@ -19,10 +19,7 @@ export interface FaultSetting {
   readonly electionNs: number;
   /** The length of a fault-free interval, within which the cluster should make progress. */
   readonly calmNs: number;
-  /**
-   * With `bounded`, clocks never jump. With `drifting`, all clocks drift and the faults target
-   * leases.
-   */
+  /** `bounded` clocks never jump. With `drifting` clocks, the faults target leases. */
   readonly clocks: 'any' | 'bounded' | 'drifting';
   /** Whether the scenario has membership changes. */
   readonly changesMembers: boolean;

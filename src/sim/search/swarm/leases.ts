@@ -6,10 +6,7 @@ import type { ScenarioLoad } from '../scenario.ts';
 import type { FaultSetting } from './faults.ts';
 import type { Constraints } from './swarm.ts';
 
-/**
- * The lease settings of a seed: how many reads use leases, and how the real clock drift relates to
- * the assumed bound.
- */
+/** The lease settings of a seed: its lease reads, and its real and assumed clock drift. */
 export interface Leases {
   readonly load: (load: ScenarioLoad) => ScenarioLoad;
   readonly on: (profile: SimProfile) => SimProfile;
@@ -28,10 +25,7 @@ const NONE: Leases = {
   drift: undefined,
 };
 
-/**
- * Enables lease reads in some seeds. Clock drift then stays within the configured bound, unless
- * `driftsBeyondBound` is set.
- */
+/** Enables lease reads in some seeds. Drift stays within the bound unless constrained not to. */
 export function drawLeases(
   random: Random,
   { readsByLease, driftsBeyondBound }: Pick<Constraints, 'readsByLease' | 'driftsBeyondBound'>,
@@ -59,20 +53,14 @@ export function drawLeases(
   };
 }
 
-/**
- * Lets clocks drift up to the configured bound from the start, which exposes a lease that is too
- * long.
- */
+/** Lets clocks drift up to the configured bound, which exposes a lease that is too long. */
 function everywhere(random: Random): Leases {
   const leaseDriftPpm = logUniform(random, 10_000, 300_000);
   const leases = keenLeases(random, leaseDriftPpm, leaseDriftPpm);
   return { ...leases, on: (profile) => ({ ...leases.on(profile), clockBoundPpm: leaseDriftPpm }) };
 }
 
-/**
- * Lets clocks drift so far that a slow leader's lease outlasts the election timeout of fast
- * followers.
- */
+/** Lets clocks drift until a slow leader's lease outlasts a fast follower's election timeout. */
 function wrongClocks(random: Random): Leases {
   const leaseDriftPpm = logUniform(random, 10, 1000);
   return keenLeases(random, leaseDriftPpm, logUniform(random, 200_000, 500_000));

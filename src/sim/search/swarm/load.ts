@@ -41,9 +41,7 @@ export function drawLoad(random: Random, asked?: string): ScenarioLoad {
   };
 }
 
-/**
- * Half of the seeds use registers, which are cheapest to check. The other workloads share the rest.
- */
+/** Half of the seeds use registers, which are cheapest to check. The rest use other workloads. */
 function drawWorkload(registers: string, random: Random): string {
   if (chance(random, 0.5)) return registers;
   const others = [...simulated.keys()].filter((name) => !REGISTERS.includes(name));
@@ -53,10 +51,7 @@ function drawWorkload(registers: string, random: Random): string {
 }
 
 const REGISTERS = ['register', 'rw-register'];
-/**
- * These workloads were added later. They are drawn separately so that most seeds kept their
- * scenario.
- */
+/** These newer workloads are drawn separately so that most seeds kept their scenario. */
 const LATER = ['bank', 'staleness', 'churn'];
 
 /** Draws the workload-specific settings. */

@@ -53,9 +53,7 @@ export function drawTaste(random: Random): Taste {
 export interface SimFamily {
   readonly name: string;
   readonly nodesMin: number;
-  /**
-   * Whether the fault suits a long duration alongside other faults, because it does little alone.
-   */
+  /** Whether the fault does little alone and should run long, alongside other faults. */
   readonly isBackground?: true;
   /** The duration range, in election timeouts. */
   readonly lasts: { readonly min: number; readonly max: number };

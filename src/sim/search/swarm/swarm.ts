@@ -33,18 +33,12 @@ export interface Constraints {
   readonly faults?: readonly string[] | undefined;
   /** Makes all reads use leases, with clock drift up to the configured bound. */
   readonly readsByLease?: boolean | undefined;
-  /**
-   * Makes all reads use leases, with clock drift beyond the configured bound. This must be
-   * detected.
-   */
+  /** Makes all reads use leases under drift beyond the bound, which must be detected. */
   readonly driftsBeyondBound?: boolean | undefined;
 }
 
 const SIM_TIME_NS = 60 * SECOND;
-/**
- * The length of most fault-free intervals in election timeouts, which allows for split votes and
- * restarts.
- */
+/** The typical fault-free interval in election timeouts, allowing for split votes. */
 const CALM_ELECTIONS = 12;
 /** A rough upper estimate of the log growth. */
 const ENTRIES_PER_SECOND = 50;
