@@ -88,7 +88,7 @@ test.for(cases)(
     const { effects, ports } = recordingPorts();
     let isAlive = true;
     const mortals = mortal({
-      life: {
+      incarnation: {
         isAlive: () => isAlive,
         entering(entered) {
           if (!isAlive) throw new ProcessDied();
@@ -118,7 +118,7 @@ test('a paused process receives the result of a disk call only after it resumes'
   const { ports } = recordingPorts();
   const inbox: (() => void)[] = [];
   const mortals = mortal({
-    life: {
+    incarnation: {
       isAlive: () => true,
       entering: () => undefined,
       whenRunning: (act) => void inbox.push(act),

@@ -48,14 +48,14 @@ export interface LifePorts {
 
 /** Wraps an incarnation's ports. After it dies, calls throw and pending calls never settle. */
 export function mortal(ports: {
-  readonly life: LifePorts;
+  readonly incarnation: LifePorts;
   readonly disk: Disk;
   readonly network: Network;
   readonly scheduler: Scheduler;
 }): { readonly disk: Disk; readonly network: Network; readonly scheduler: Scheduler } {
-  const { life, disk, network, scheduler } = ports;
+  const { incarnation, disk, network, scheduler } = ports;
   const now = <T>(call: PortCall, act: () => T): T => {
-    const dies = life.entering(call);
+    const dies = incarnation.entering(call);
     const value = act();
     if (dies !== undefined) {
       dies();
@@ -64,11 +64,11 @@ export function mortal(ports: {
     return value;
   };
   const later = <T>(call: PortCall, act: () => Promise<T>): Promise<T> => {
-    const dies = life.entering(call);
+    const dies = incarnation.entering(call);
     const settle = (hand: () => void): void => {
-      if (!life.isAlive()) return;
+      if (!incarnation.isAlive()) return;
       if (dies !== undefined) return dies();
-      life.whenRunning(hand);
+      incarnation.whenRunning(hand);
     };
     return new Promise<T>((resolve, reject: (error: unknown) => void) => {
       act().then(

@@ -62,7 +62,7 @@ describe('a node that crashes at a port call', () => {
       for (let value = 2; deaths.count === 0; value++) await write(small, value);
       expect(small.cluster.node('n1').state).toBe(one.how === 'kill' ? 'down' : 'off');
       expect(small.count('crashed-at-port')).toBe(1);
-      expect(mourning.stops).toMatchObject([{ life: { node: 'n1', number: 1 } }]);
+      expect(mourning.stops).toMatchObject([{ incarnation: { node: 'n1', number: 1 } }]);
       await small.pass(2 * SECOND);
       expect(small.cluster.node('n1').pid).toBeUndefined();
       small.cluster.node('n1').start();
@@ -321,7 +321,7 @@ test('a node whose fsync fails exits and is restarted automatically', async () =
   small.cluster.node(n1).disk.failNextSync();
   await write(small, 1);
   await small.pass(3 * SECOND);
-  expect(mourning.stops).toMatchObject([{ life: { node: 'n1' }, stop: { type: 'failed' } }]);
+  expect(mourning.stops).toMatchObject([{ incarnation: { node: 'n1' }, stop: { type: 'failed' } }]);
   expect(exits).toEqual([{ node: 'n1', code: 74, signal: null }]);
   expect(small.cluster.node(n1)).toMatchObject({ pid: 2, isServing: true });
 });

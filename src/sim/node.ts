@@ -57,7 +57,7 @@ function itself<T>(port: T): T {
 
 /** The state of a running process, discarded when the process dies. */
 interface Running {
-  readonly life: Life;
+  readonly incarnation: Life;
   /** Undefined during recovery. */
   driver: Driver | undefined;
   /** The callbacks of pending client requests, by request id. */
@@ -117,7 +117,7 @@ export class SimNode implements Endpoint {
 
   /** A different number for each incarnation. */
   get pid(): number | undefined {
-    return this.#running?.life.number;
+    return this.#running?.incarnation.number;
   }
 
   status(): DriverStatus | undefined {
@@ -134,9 +134,9 @@ export class SimNode implements Endpoint {
     if (this.#running !== undefined) return;
     this.#startGeneration += 1;
     this.#incarnations += 1;
-    const life: Life = { node: this.node, number: this.#incarnations };
+    const incarnation: Life = { node: this.node, number: this.#incarnations };
     const running: Running = {
-      life,
+      incarnation,
       driver: undefined,
       waiting: new Map(),
       waitingChanges: new Set(),
@@ -185,7 +185,7 @@ export class SimNode implements Endpoint {
     const { observer, network } = this.#options;
     if (running === undefined)
       observer.happened({ kind: 'power-failure-while-down', node: this.node });
-    else observer.stopped(running.life, stop);
+    else observer.stopped(running.incarnation, stop);
     network.left(this.node);
     this.#loseClients(running, isPowerFailure);
   }
@@ -261,10 +261,10 @@ export class SimNode implements Endpoint {
     const id = this.#requests;
     running.waiting.set(id, done);
     this.#enter(running, () => {
-      this.#options.observer.submitted(running.life, id, request);
+      this.#options.observer.submitted(running.incarnation, id, request);
       running.driver?.submit(request, (answer) => {
         if (!running.waiting.delete(id)) return;
-        this.#options.observer.answered(running.life, id, answer);
+        this.#options.observer.answered(running.incarnation, id, answer);
         done(answer);
       });
     });
@@ -279,10 +279,10 @@ export class SimNode implements Endpoint {
     const id = this.#requests;
     running.waitingChanges.add(done);
     this.#enter(running, () => {
-      this.#options.observer.changeSubmitted(running.life, id, change);
+      this.#options.observer.changeSubmitted(running.incarnation, id, change);
       running.driver?.changeMembers(change, (answer) => {
         if (!running.waitingChanges.delete(done)) return;
-        this.#options.observer.changeAnswered(running.life, id, answer);
+        this.#options.observer.changeAnswered(running.incarnation, id, answer);
         done(answer);
       });
     });
@@ -335,7 +335,7 @@ export class SimNode implements Endpoint {
     const { changeTimeoutNs = CHANGE_TIMEOUTS * profile.electionTimeout.maxNs } = profile;
     const { stateRules, wrapDisk = itself, wrapNetwork = itself } = planted;
     const ports = mortal({
-      life: {
+      incarnation: {
         isAlive: () => this.#running === running,
         entering: (call) => this.#entering(running, call),
         whenRunning: (act) => this.#enter(running, act),
@@ -348,7 +348,7 @@ export class SimNode implements Endpoint {
       config: {
         id: this.node,
         configuration,
-        electionTimeout: electionTimeoutOf(profile, running.life),
+        electionTimeout: electionTimeoutOf(profile, running.incarnation),
         heartbeatIntervalNs: profile.heartbeatIntervalNs,
         maxEntriesPerAppend: profile.maxEntriesPerAppend,
         maxBytesPerAppend: profile.maxBytesPerAppend,
@@ -368,7 +368,7 @@ export class SimNode implements Endpoint {
       ...(profile.snapshots === undefined ? {} : { snapshots: profile.snapshots }),
       rules,
       stateRules,
-      random: this.#random.fork(String(running.life.number)),
+      random: this.#random.fork(String(running.incarnation.number)),
       ...ports,
       onFatal: (error) => {
         if (this.#running === running) this.stop({ type: 'failed', error });
@@ -392,22 +392,22 @@ export class SimNode implements Endpoint {
   /** Creates a driver observer that reports nothing after the incarnation has died. */
   #makeObserver(running: Running): DriverObserver {
     const { observer } = this.#options;
-    const { life } = running;
+    const { incarnation } = running;
     const alive = (tell: () => void): void => {
       if (this.#running !== running) throw new ProcessDied();
       tell();
     };
     return {
-      restored: (restored, torn) => alive(() => observer.started(life, restored, torn)),
-      stepped: (inputs, ready) => alive(() => observer.stepped(life, inputs, ready)),
+      restored: (restored, torn) => alive(() => observer.started(incarnation, restored, torn)),
+      stepped: (inputs, ready) => alive(() => observer.stepped(incarnation, inputs, ready)),
       written: (file, end, records) =>
         alive(() => {
           // With lazy fsync the node continues in a promise that no disk event settles.
           if (this.#options.profile.fsync !== undefined) this.#options.sim.settles();
-          observer.written(life, file, end, records);
+          observer.written(incarnation, file, end, records);
         }),
-      snapshot: (event) => alive(() => observer.snapshot(life, event)),
-      applied: (entry, applied) => alive(() => observer.applied(life, entry, applied)),
+      snapshot: (event) => alive(() => observer.snapshot(incarnation, event)),
+      applied: (entry, applied) => alive(() => observer.applied(incarnation, entry, applied)),
     };
   }
 

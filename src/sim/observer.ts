@@ -32,26 +32,26 @@ export type Stop =
  */
 export interface SimObserver {
   /** Called when a node has finished recovery and joins the cluster. */
-  started?(life: Life, restored: Restored, tornBytes: number): void;
-  stopped?(life: Life, stop: Stop): void;
+  started?(incarnation: Life, restored: Restored, tornBytes: number): void;
+  stopped?(incarnation: Life, stop: Stop): void;
   /** Called with the inputs and the output of each step of the Raft core. */
-  stepped?(life: Life, inputs: readonly Input[], ready: Ready): void;
+  stepped?(incarnation: Life, inputs: readonly Input[], ready: Ready): void;
   /** Called when records are written. They are durable once the file is synced to `end`. */
-  written?(life: Life, file: string, end: number, records: readonly WalRecords[]): void;
+  written?(incarnation: Life, file: string, end: number, records: readonly WalRecords[]): void;
   /** Called when the first `bytes` of a file have become durable. */
   synced?(node: NodeId, file: string, bytes: number): void;
   /** @param applied - the result of a command; undefined for other entries */
-  applied?(life: Life, entry: Entry, applied: Applied | undefined): void;
+  applied?(incarnation: Life, entry: Entry, applied: Applied | undefined): void;
   /** Called for each snapshot event of a node. */
-  snapshot?(life: Life, event: SnapshotEvent): void;
+  snapshot?(incarnation: Life, event: SnapshotEvent): void;
   /** Called when a client request reaches a node. */
-  submitted?(life: Life, request: number, what: Request): void;
+  submitted?(incarnation: Life, request: number, what: Request): void;
   /** Called when a node sends a response. From then on the client may know the outcome. */
-  answered?(life: Life, request: number, answer: Answer): void;
+  answered?(incarnation: Life, request: number, answer: Answer): void;
   /** Called when a membership change reaches a node. Changes and requests share one id sequence. */
-  changeSubmitted?(life: Life, request: number, change: MembershipChange): void;
+  changeSubmitted?(incarnation: Life, request: number, change: MembershipChange): void;
   /** Called when a node responds to a membership change. */
-  changeAnswered?(life: Life, request: number, answer: ChangeAnswer): void;
+  changeAnswered?(incarnation: Life, request: number, answer: ChangeAnswer): void;
   /** Called for environment events such as a lost message or a clock jump. */
   happened?(what: Happening): void;
 }
@@ -73,38 +73,38 @@ export interface Happening {
 /** Combines several observers into one. The methods are written out for speed. */
 export function tellAll(observers: readonly SimObserver[]): Required<SimObserver> {
   return {
-    started(life, restored, tornBytes) {
-      for (const one of observers) one.started?.(life, restored, tornBytes);
+    started(incarnation, restored, tornBytes) {
+      for (const one of observers) one.started?.(incarnation, restored, tornBytes);
     },
-    stopped(life, stop) {
-      for (const one of observers) one.stopped?.(life, stop);
+    stopped(incarnation, stop) {
+      for (const one of observers) one.stopped?.(incarnation, stop);
     },
-    stepped(life, inputs, ready) {
-      for (const one of observers) one.stepped?.(life, inputs, ready);
+    stepped(incarnation, inputs, ready) {
+      for (const one of observers) one.stepped?.(incarnation, inputs, ready);
     },
-    written(life, file, end, records) {
-      for (const one of observers) one.written?.(life, file, end, records);
+    written(incarnation, file, end, records) {
+      for (const one of observers) one.written?.(incarnation, file, end, records);
     },
     synced(node, file, bytes) {
       for (const one of observers) one.synced?.(node, file, bytes);
     },
-    applied(life, entry, applied) {
-      for (const one of observers) one.applied?.(life, entry, applied);
+    applied(incarnation, entry, applied) {
+      for (const one of observers) one.applied?.(incarnation, entry, applied);
     },
-    snapshot(life, event) {
-      for (const one of observers) one.snapshot?.(life, event);
+    snapshot(incarnation, event) {
+      for (const one of observers) one.snapshot?.(incarnation, event);
     },
-    submitted(life, request, what) {
-      for (const one of observers) one.submitted?.(life, request, what);
+    submitted(incarnation, request, what) {
+      for (const one of observers) one.submitted?.(incarnation, request, what);
     },
-    answered(life, request, answer) {
-      for (const one of observers) one.answered?.(life, request, answer);
+    answered(incarnation, request, answer) {
+      for (const one of observers) one.answered?.(incarnation, request, answer);
     },
-    changeSubmitted(life, request, change) {
-      for (const one of observers) one.changeSubmitted?.(life, request, change);
+    changeSubmitted(incarnation, request, change) {
+      for (const one of observers) one.changeSubmitted?.(incarnation, request, change);
     },
-    changeAnswered(life, request, answer) {
-      for (const one of observers) one.changeAnswered?.(life, request, answer);
+    changeAnswered(incarnation, request, answer) {
+      for (const one of observers) one.changeAnswered?.(incarnation, request, answer);
     },
     happened(what) {
       for (const one of observers) one.happened?.(what);

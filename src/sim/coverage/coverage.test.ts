@@ -40,10 +40,15 @@ class Counted {
     for (const node of nodes) this.start(node, 1);
   }
 
-  start(node: NodeId, life: number, entries: readonly Entry[] = [], tornBytes: number = 0): this {
+  start(
+    node: NodeId,
+    incarnation: number,
+    entries: readonly Entry[] = [],
+    tornBytes: number = 0,
+  ): this {
     const configuration = makeConfiguration(nodes);
     const restored = { hardState: hard(0), base: LOG_START, configuration, entries };
-    this.coverage.started?.({ node, number: life }, restored, tornBytes);
+    this.coverage.started?.({ node, number: incarnation }, restored, tornBytes);
     return this;
   }
 
@@ -356,22 +361,22 @@ test('coverage counts proposals that are rejected or replaced by another leader 
 test('coverage counts forwarded, timed-out and lost client requests', () => {
   const seen = new Counted().step(n2, { leader: n1 });
   const { coverage } = seen;
-  const life = { node: n2, number: 1 };
+  const incarnation = { node: n2, number: 1 };
   const read = { type: 'read', key: 'k', consistency: 'linearizable' } as const;
   const write = {
     type: 'command',
     command: { type: 'put', key: 'k', value: 'v' },
   } as const;
   const late: Answer = { type: 'refused', error: TIMED_OUT };
-  coverage.submitted?.(life, 1, write);
-  coverage.answered?.(life, 1, late);
+  coverage.submitted?.(incarnation, 1, write);
+  coverage.answered?.(incarnation, 1, late);
   coverage.submitted?.({ node: n1, number: 1 }, 2, read);
   coverage.answered?.({ node: n1, number: 1 }, 2, late);
-  coverage.submitted?.(life, 3, { ...read, consistency: 'stale' });
+  coverage.submitted?.(incarnation, 3, { ...read, consistency: 'stale' });
   const ok = { type: 'ok', value: null, applied: false } as const;
-  coverage.answered?.(life, 3, { ...ok, servedBy: n2, term: 1, appliedIndex: 1 });
-  coverage.submitted?.(life, 4, write);
-  coverage.stopped?.(life, { type: 'killed' });
+  coverage.answered?.(incarnation, 3, { ...ok, servedBy: n2, term: 1, appliedIndex: 1 });
+  coverage.submitted?.(incarnation, 4, write);
+  coverage.stopped?.(incarnation, { type: 'killed' });
   expect(seen.counted()).toEqual({
     'request-forwarded': 2,
     'forwarded-answer-lost': 1,
@@ -436,10 +441,10 @@ test('coverage counts a session retry that succeeds at another node (thesis §6.
 test('coverage counts stops, restarts, group commits and segment rotations', () => {
   const seen = new Counted();
   const { coverage } = seen;
-  const life = { node: n1, number: 1 };
-  coverage.written?.(life, 'wal-1', 10, [{}, {}]);
-  coverage.written?.(life, 'wal-2', 10, [{}]);
-  coverage.stopped?.(life, { type: 'failed', error: new Error() });
+  const incarnation = { node: n1, number: 1 };
+  coverage.written?.(incarnation, 'wal-1', 10, [{}, {}]);
+  coverage.written?.(incarnation, 'wal-2', 10, [{}]);
+  coverage.stopped?.(incarnation, { type: 'failed', error: new Error() });
   coverage.stopped?.({ node: n1, number: 2 }, { type: 'power-failure' });
   coverage.stopped?.({ node: n1, number: 3 }, { type: 'failed', error: new Error() });
   seen.start(n1, 4, [], 17);

@@ -97,14 +97,14 @@ export function makeCoverage(parts: { readonly nodes: readonly NodeId[] }): Cove
       seen.proposals.clear();
       seen.file = undefined;
     },
-    stopped(life, stop) {
-      const seen = of(life.node);
+    stopped(incarnation, stop) {
+      const seen = of(incarnation.node);
       countStop(counts, seen, stop);
       countSnapshotStop(counts, seen.snapshots);
       seen.isServing = false;
       counts['request-lost-with-node'] += seen.requests.size;
       seen.requests.clear();
-      sessions.stopped(life.node);
+      sessions.stopped(incarnation.node);
     },
     stepped({ node }, inputs, ready) {
       const seen = of(node);

@@ -166,7 +166,7 @@ test('the simulated disk matches a reference model in names, sizes and sectors a
     const lone = new LoneDisk(seed);
     const model = new Model();
     let named = 0;
-    for (let life = 0; life < 4; life++) {
+    for (let incarnation = 0; incarnation < 4; incarnation++) {
       const handle = lone.disk.attach();
       await lone.drive(async () => {
         expect((await handle.list()).toSorted(), `seed ${seed}`).toEqual(
@@ -174,7 +174,7 @@ test('the simulated disk matches a reference model in names, sizes and sectors a
         );
         for (const [name, file] of model.names) {
           const text = toText(await handle.read(name));
-          if (life > 0 && file.dirty.length === 0 && file.platter.size > 1) {
+          if (incarnation > 0 && file.dirty.length === 0 && file.platter.size > 1) {
             assert(
               file.platter.has(text),
               `seed ${seed}: the reported fates do not allow this content`,

@@ -81,8 +81,8 @@ export class SimDisk {
     this.#incarnation += 1;
     this.#isAttached = true;
     for (const file of this.#directory.names.values()) file.reopen();
-    const life = this.#incarnation;
-    const isAlive = (): boolean => this.#isAttached && this.#incarnation === life;
+    const incarnation = this.#incarnation;
+    const isAlive = (): boolean => this.#isAttached && this.#incarnation === incarnation;
     const isCalled = (operation: DiskOperation, name: string): boolean => {
       if (!isAlive()) return false;
       this.#emit({ type: 'call', operation, name });

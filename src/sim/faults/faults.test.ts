@@ -164,8 +164,8 @@ describe('each nemesis shape has the same effect in the simulator as on real pro
     }
     await small.play(async () => inForce[Symbol.asyncDispose]());
     await small.pass(2 * SECOND);
-    const life = shape.evidence.some(({ name: owed }) => owed === 'new-process') ? 2 : 1;
-    for (const victim of resolved.victims) expect(cluster.processes.pid(victim)).toBe(life);
+    const incarnation = shape.evidence.some(({ name: owed }) => owed === 'new-process') ? 2 : 1;
+    for (const victim of resolved.victims) expect(cluster.processes.pid(victim)).toBe(incarnation);
     const healed = await trafficOf(small, links);
     await small.pass(2 * SECOND);
     const later = await trafficOf(small, links);

@@ -8,7 +8,7 @@ import {
 import { decodeConfiguration } from '../../raft/core/configuration-codec.ts';
 import type { Ready } from '../../raft/core/types.ts';
 import type { NodeView } from './node-view.ts';
-import * as say from '../trace/words.ts';
+import * as format from '../trace/words.ts';
 import type { Report } from './report.ts';
 
 /**
@@ -29,7 +29,7 @@ export function oneChangeAtATime(report: Report, view: NodeView, ready: Ready): 
     const after = decodeConfiguration(entry.data);
     const inStep = ready.entries.find((one) => one.index === ready.commitIndex)?.term;
     const committedTerm = inStep ?? log.termAt(ready.commitIndex);
-    const change = `${node}, leader of term ${ready.term}, changed the configuration from ${say.configuration(before)} to ${say.configuration(after)}`;
+    const change = `${node}, leader of term ${ready.term}, changed the configuration from ${format.configuration(before)} to ${format.configuration(after)}`;
     if (!isNextOf(before, after)) {
       report('one-change-at-a-time', [node], `${change}, whose quorums need not overlap`);
     } else if (index > ready.commitIndex) {
@@ -64,7 +64,7 @@ export function electedByQuorum(report: Report, view: NodeView, views: readonly 
   };
   if (hasQuorum(configuration, mayHaveVoted)) return;
   const sentence =
-    `${node} leads in term ${term} without the votes of a quorum of ${say.configuration(configuration)}, ` +
+    `${node} leads in term ${term} without the votes of a quorum of ${format.configuration(configuration)}, ` +
     `the configuration in its log`;
   report('elected-by-quorum', [node], sentence);
 }
@@ -81,6 +81,6 @@ export function whoLeftLeadsNoMore(report: Report, view: NodeView, ready: Ready)
   if (index > commitIndex || isVoter(configuration, node)) return;
   const sentence =
     `${node} still leads in term ${term}, though the configuration ` +
-    `${say.configuration(configuration)} that it committed at index ${index} excludes it`;
+    `${format.configuration(configuration)} that it committed at index ${index} excludes it`;
   report('who-left-leads-no-more', [node], sentence);
 }

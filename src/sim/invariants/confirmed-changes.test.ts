@@ -10,10 +10,10 @@ function asked(): { readonly told: ToldCluster; readonly answer: (answer: Change
   const told = new ToldCluster(3).elect('n1', 1);
   told.replicate(['n2', 'n3'], { term: 1, entries: logOf(1) });
   told.step('n1', { commit: 1 }).apply('n1', 1);
-  const life = told.lifeOf('n1');
+  const incarnation = told.lifeOf('n1');
   const change = { voters: ['n1', 'n2'].map(nodeId), addresses: new Map() };
-  told.observer.changeSubmitted(life, 1, change);
-  return { told, answer: (answer) => told.observer.changeAnswered(life, 1, answer) };
+  told.observer.changeSubmitted(incarnation, 1, change);
+  return { told, answer: (answer) => told.observer.changeAnswered(incarnation, 1, answer) };
 }
 
 /** Commits C_old,new and C_new for the given voters. */

@@ -2,7 +2,7 @@ import { allVoters, isJoint, isSameSet } from '../../raft/core/configuration.ts'
 import { decodeConfiguration } from '../../raft/core/configuration-codec.ts';
 import type { NodeId } from '../../raft/core/types.ts';
 import type { ChangeAnswer, MembershipChange } from '../../raft/driver/membership.ts';
-import * as say from '../trace/words.ts';
+import * as format from '../trace/words.ts';
 import type { Committed } from './committed.ts';
 import type { Report } from './report.ts';
 
@@ -40,7 +40,7 @@ export function makeConfirmedChanges(
       const made = entry?.kind === 'configuration' ? decodeConfiguration(entry.data) : undefined;
       const isMade = made !== undefined && !isJoint(made) && isSameSet(voters, allVoters(made));
       if (isMade && index > committedIndex) return;
-      const there = made === undefined ? 'no configuration' : say.configuration(made);
+      const there = made === undefined ? 'no configuration' : format.configuration(made);
       const sentence =
         `${node} confirmed the voters ${voters.join(' ')} at index ${index}, ` +
         (isMade ? 'which was committed before the request' : `where ${there} is committed`);

@@ -12,18 +12,18 @@ export function makeElectionSafety(report: Report): {
   /** Forgets the terms after `above` that a sole voter led but never made durable. */
   forget(node: NodeId, above: number): void;
 } {
-  const leaders = new Map<number, Pick<NodeView, 'node' | 'life'>>();
+  const leaders = new Map<number, Pick<NodeView, 'node' | 'incarnation'>>();
   return {
-    elected({ node, life, term }) {
+    elected({ node, incarnation, term }) {
       const other = leaders.get(term);
-      if (other === undefined) leaders.set(term, { node, life });
+      if (other === undefined) leaders.set(term, { node, incarnation });
       else if (other.node !== node) {
         const sentence = `${node} leads in term ${term}, in which ${other.node} was elected before`;
         report('election-safety', [other.node, node], sentence);
-      } else if (other.life !== life) {
+      } else if (other.incarnation !== incarnation) {
         const sentence =
-          `incarnation ${life} of ${node} leads in term ${term}, which its incarnation ` +
-          `${other.life} already led`;
+          `incarnation ${incarnation} of ${node} leads in term ${term}, which its incarnation ` +
+          `${other.incarnation} already led`;
         report('election-safety', [node], sentence);
       }
     },

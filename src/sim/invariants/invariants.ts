@@ -145,9 +145,9 @@ export function makeInvariants(parts: {
     get broken() {
       return broken;
     },
-    started(life, restored) {
-      const view = of(life.node);
-      copied.started(report, life.node);
+    started(incarnation, restored) {
+      const view = of(incarnation.node);
+      copied.started(report, incarnation.node);
       syncedFoundAgain(report, view, restored);
       if (isSoleVoter(view)) {
         // A sole voter leads before its term is durable, so a crash may erase that term everywhere.
@@ -155,17 +155,17 @@ export function makeInvariants(parts: {
         elections.forget(view.node, restored.hardState.term);
       }
       restoredLogMatching(report, tree, view, restored);
-      lastHard.set(life.node, restored.hardState);
-      view.begin(life, restored);
+      lastHard.set(incarnation.node, restored.hardState);
+      view.begin(incarnation, restored);
     },
-    stopped(life, stop) {
-      of(life.node).disk.isCacheLost = stop.type === 'power-failure';
-      reads.stopped(life.node);
-      rounds.stopped(life.node);
-      machines.stopped(life.node);
-      changes.stopped(life.node);
-      const { node } = life;
-      nodeFailed(report, life, stop, { isDamaged: damaged.has(node) || copied.has(node) });
+    stopped(incarnation, stop) {
+      of(incarnation.node).disk.isCacheLost = stop.type === 'power-failure';
+      reads.stopped(incarnation.node);
+      rounds.stopped(incarnation.node);
+      machines.stopped(incarnation.node);
+      changes.stopped(incarnation.node);
+      const { node } = incarnation;
+      nodeFailed(report, incarnation, stop, { isDamaged: damaged.has(node) || copied.has(node) });
     },
     stepped,
     written({ node }, file, end, records) {

@@ -16,7 +16,7 @@ export class NodeView {
   #lost: readonly DiskView[] = [];
   /** The log as the Raft core holds it in memory. */
   readonly log: LogView;
-  life = 0;
+  incarnation = 0;
   role: Role = 'follower';
   term = 0;
   commitIndex = 0;
@@ -61,8 +61,11 @@ export class NodeView {
     );
   }
 
-  begin(life: Life, { hardState, base, configuration, entries, snapshot = base }: Restored): void {
-    this.life = life.number;
+  begin(
+    incarnation: Life,
+    { hardState, base, configuration, entries, snapshot = base }: Restored,
+  ): void {
+    this.incarnation = incarnation.number;
     this.role = 'follower';
     this.term = hardState.term;
     this.commitIndex = snapshot.index;

@@ -178,7 +178,11 @@ export const INVARIANTS: Readonly<
 };
 
 /** Reports a violated invariant with the nodes involved and an explanation. */
-export type Report = (invariant: InvariantName, nodes: readonly NodeId[], sentence: string) => void;
+export type Report = (
+  invariant: InvariantName,
+  nodes: readonly NodeId[],
+  explanation: string,
+) => void;
 
 /** The simulation services that invariants use. */
 export interface InvariantPorts {

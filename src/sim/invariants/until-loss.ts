@@ -42,10 +42,10 @@ export function makeInvariantsUntilLoss(parts: Parts): SimObserver & { readonly 
     get hasLost() {
       return hasLost;
     },
-    written(life, file, end, records) {
-      always.written?.(life, file, end, records);
-      tell.written(life, file, end, records);
-      tell.synced(life.node, file, end);
+    written(incarnation, file, end, records) {
+      always.written?.(incarnation, file, end, records);
+      tell.written(incarnation, file, end, records);
+      tell.synced(incarnation.node, file, end);
     },
     happened(what) {
       if (LOSSES.has(what.kind)) {
@@ -75,9 +75,9 @@ function makeStartsAgain({ sim, nodes, initial }: Parts): SimObserver {
       copied.started(report, node);
       if (!damaged.has(node)) syncedFoundAgain(report, of(node), restored);
     },
-    stopped(life, stop) {
-      const { node } = life;
-      nodeFailed(report, life, stop, { isDamaged: damaged.has(node) || copied.has(node) });
+    stopped(incarnation, stop) {
+      const { node } = incarnation;
+      nodeFailed(report, incarnation, stop, { isDamaged: damaged.has(node) || copied.has(node) });
     },
     stepped({ node }, _, ready) {
       if (ready.write !== undefined || ready.hardState !== undefined || ready.logChange) {

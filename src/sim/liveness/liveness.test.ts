@@ -196,12 +196,12 @@ test('leaderless time is counted only while a quorum is connected (§5.2)', () =
 
 test('requests that are rejected or lost with their node count as failed', () => {
   const { watch } = watched();
-  const life = { node: n1, number: 1 };
+  const incarnation = { node: n1, number: 1 };
   const read = { type: 'read', key: 'k', consistency: 'linearizable' } as const;
-  for (const request of [1, 2, 3]) watch.submitted?.(life, request, read);
+  for (const request of [1, 2, 3]) watch.submitted?.(incarnation, request, read);
   const served = { servedBy: n1, term: 1, appliedIndex: 1 };
-  watch.answered?.(life, 1, { type: 'ok', value: null, applied: true, ...served });
-  watch.answered?.(life, 2, { type: 'refused', error: 'no leader is known here' });
-  watch.stopped?.(life, { type: 'killed' });
+  watch.answered?.(incarnation, 1, { type: 'ok', value: null, applied: true, ...served });
+  watch.answered?.(incarnation, 2, { type: 'refused', error: 'no leader is known here' });
+  watch.stopped?.(incarnation, { type: 'killed' });
   expect(watch.figures()).toMatchObject({ requests: 3, failedRequests: 2 });
 });

@@ -25,10 +25,13 @@ const SIMULATED = [
   'nemesis',
 ];
 
-/** The files that manage threads, files and wall-clock budgets outside the simulation. */
+/** The paths that manage threads, files and wall-clock budgets outside the simulation. */
 const SHELL = [
+  'src/lib/log-tail.ts',
+  'src/lib/modules/',
+  'src/lib/processes/',
+  'src/lib/threads/',
   'src/sim/search/corpus.ts',
-  'src/sim/search/defect-hunt.ts',
   'src/sim/search/search.ts',
   'src/sim/search/pool.ts',
   'src/sim/search/pool-thread.ts',
@@ -76,7 +79,7 @@ const files = SIMULATED.flatMap((room) =>
         file.endsWith('.ts') && !/\.test\.ts$|(^|\/)(testing|testdata|process)\//.test(file),
     )
     .map((file) => `${room}/${file}`),
-).filter((file) => !SHELL.includes(file));
+).filter((file) => !SHELL.some((path) => file.startsWith(path)));
 
 test('no code inside a simulation uses real clocks, global randomness, the host or an unstable order', () => {
   const found = files.flatMap((file) => unsafe(file, readFileSync(join(ROOT, file), 'utf8')));

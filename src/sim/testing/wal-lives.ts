@@ -138,9 +138,9 @@ export class WalLives {
     const ended = Promise.withResolvers<void>();
     const crashed = this.#crashed.promise;
     if (this.#crash.at === 'time') {
-      const life = this.#incarnation;
+      const incarnation = this.#incarnation;
       this.lone.sim.after(this.#crash.ns, () => {
-        if (life === this.#incarnation && !this.#isDown) this.#end();
+        if (incarnation === this.#incarnation && !this.#isDown) this.#end();
       });
     }
     const fail = (error: unknown): void => {
@@ -156,8 +156,8 @@ export class WalLives {
       if (tornBytes > 0) this.#count('torn bytes found');
       this.#check(restored);
       this.#stage = 'work';
-      const life = this.#incarnation;
-      const isAlive = (): boolean => this.#incarnation === life && !this.#isDown;
+      const incarnation = this.#incarnation;
+      const isAlive = (): boolean => this.#incarnation === incarnation && !this.#isDown;
       for (let i = random.integer(0, 12); i > 0 && isAlive(); i--) {
         this.#persist(wal);
         if (random.integer(0, 2) === 0) await this.lone.sim.sleep(random.integer(0, 8000));

@@ -8,7 +8,7 @@ import type {
   Role,
   VoteResponse,
 } from '../../raft/core/types.ts';
-import * as say from './words.ts';
+import * as format from './words.ts';
 
 /** The state of a node that a trace tracks in order to report what each step changed. */
 export interface Known {
@@ -88,18 +88,20 @@ function logEffects(known: Known, { entries, committed, role, logChange }: Ready
   const told: string[] = [];
   if (logChange?.type === 'compacted') told.push(`compacts up to ${logChange.base.index}`);
   if (logChange?.type === 'replaced') {
-    told.push(`begins its log behind ${say.position(logChange.base)}`);
+    told.push(`begins its log behind ${format.position(logChange.base)}`);
     known.lastIndex = logChange.base.index;
   }
   const first = entries[0];
   if (first !== undefined) {
     if (first.index <= known.lastIndex) {
-      told.push(`TRUNCATES ${say.range(first.index, known.lastIndex)}`);
+      told.push(`TRUNCATES ${format.range(first.index, known.lastIndex)}`);
     }
     // A follower's entries are already shown in the message that delivered them.
-    told.push(`appends ${role === 'leader' ? say.contents(entries) : say.positions(entries)}`);
+    told.push(
+      `appends ${role === 'leader' ? format.contents(entries) : format.positions(entries)}`,
+    );
   }
-  if (committed.length > 0) told.push(`commits ${say.positions(committed)}`);
+  if (committed.length > 0) told.push(`commits ${format.positions(committed)}`);
   return told;
 }
 
@@ -131,13 +133,15 @@ function messageEffects(known: Known, ready: Ready): string[] {
         told.push(`asks ${to} to take over`);
         break;
       case 'install-snapshot':
-        told.push(`sends ${to} a snapshot of ${say.position(message.last)} from ${message.offset}`);
+        told.push(
+          `sends ${to} a snapshot of ${format.position(message.last)} from ${message.offset}`,
+        );
         break;
       case 'read-index':
         told.push(`asks ${to} for a read index`);
         break;
       case 'read-index-response':
-        told.push(say.readIndexFor(to, message));
+        told.push(format.readIndexFor(to, message));
         break;
       case 'snapshot-response':
         break;
@@ -145,8 +149,8 @@ function messageEffects(known: Known, ready: Ready): string[] {
         assertNever(message);
     }
   }
-  if (asked.preVote.length > 0) told.push(`asks ${say.names(asked.preVote)} for pre-votes`);
-  if (asked.vote.length > 0) told.push(`asks ${say.names(asked.vote)} for votes`);
+  if (asked.preVote.length > 0) told.push(`asks ${format.names(asked.preVote)} for pre-votes`);
+  if (asked.vote.length > 0) told.push(`asks ${format.names(asked.vote)} for votes`);
   if (round > known.round) told.push(`opens round ${round}`);
   known.round = round;
   return told;
@@ -156,7 +160,7 @@ function clientEffects({ reads, refused, refusedReads, changes, transfers }: Rea
   const told = reads.map(({ readIndex, leaseEndNs }) => {
     return `may read at ${readIndex}${leaseEndNs === undefined ? '' : ' by its lease'}`;
   });
-  for (const end of transfers) told.push(say.transferEnd(end));
+  for (const end of transfers) told.push(format.transferEnd(end));
   if (refused.length > 0) told.push(`refuses ${refused.length} proposals`);
   if (refusedReads.length > 0) told.push(`refuses ${refusedReads.length} reads`);
   for (const change of changes) {
@@ -211,7 +215,7 @@ export function explains(input: Input, known: Known, ready: Ready): boolean {
 export function sent(envelopes: readonly Envelope[]): string[] {
   const groups = new Map<string, NodeId[]>();
   for (const { to, message } of envelopes) {
-    const text = say.message(message);
+    const text = format.message(message);
     const group = groups.get(text);
     if (group === undefined) groups.set(text, [to]);
     else group.push(to);

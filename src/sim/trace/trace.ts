@@ -9,7 +9,7 @@ import type { WalRecords } from '../../raft/driver/wal.ts';
 import type { Happening, Life, SimObserver, Stop } from '../observer.ts';
 import { Lanes } from './lanes.ts';
 import { cell, effects, explains, isTold, type Known, sent, written } from './step.ts';
-import * as say from './words.ts';
+import * as format from './words.ts';
 import type { Violation } from '../violation.ts';
 
 /** The trace format version. Increment it when the layout or meaning of a line changes. */
@@ -108,11 +108,11 @@ export class Trace implements SimObserver {
       isRead: new Map(),
     });
     this.#lanes.set(node, 'up');
-    const log = entries.length === 0 ? 'empty log' : `log ${say.positions(entries)}`;
+    const log = entries.length === 0 ? 'empty log' : `log ${format.positions(entries)}`;
     const torn = tornBytes === 0 ? [] : [`cuts a torn tail of ${tornBytes} bytes`];
     this.#write(node, [
       number === 1 ? 'STARTS:' : `STARTS again (life ${number}):`,
-      ...listed([say.hardState(hardState), log, ...torn]),
+      ...listed([format.hardState(hardState), log, ...torn]),
     ]);
   }
 
@@ -122,7 +122,7 @@ export class Trace implements SimObserver {
     this.#nodes.delete(node);
     this.#lanes.set(node, 'down');
     const notes = lost.length === 0 ? [] : [`(not synced: ${lost.join(', ')})`];
-    this.#write(node, [say.stop(what), ...notes], 'X');
+    this.#write(node, [format.stop(what), ...notes], 'X');
   }
 
   stepped({ node }: Life, inputs: readonly Input[], ready: Ready): void {
@@ -135,7 +135,7 @@ export class Trace implements SimObserver {
     if (came.length === 0 && did.length === 0) return;
     if (this.#isFull) did.push(...sent(ready.messages), ...sent(ready.messagesAfterSync));
     const arrow = causes.length > 0 && did.length > 0 ? ['=>'] : [];
-    this.#write(node, [...listed(causes.map(say.input)), ...arrow, ...listed(did)]);
+    this.#write(node, [...listed(causes.map(format.input)), ...arrow, ...listed(did)]);
   }
 
   written({ node }: Life, file: string, end: number, records: readonly WalRecords[]): void {
@@ -159,22 +159,22 @@ export class Trace implements SimObserver {
   applied({ node }: Life, entry: Entry, applied: Applied | undefined): void {
     if (!this.#isFull) return;
     const again = applied?.isRepeated === true ? ', which was before: without effect' : '';
-    this.#write(node, [`applies ${say.contents([entry])}${again}`]);
+    this.#write(node, [`applies ${format.contents([entry])}${again}`]);
   }
 
   snapshot({ node }: Life, event: SnapshotEvent): void {
-    const text = say.snapshot(event);
+    const text = format.snapshot(event);
     if (text !== undefined) this.#write(node, [text]);
   }
 
   submitted({ node }: Life, number: number, what: Request): void {
     this.#nodes.get(node)?.isRead.set(number, what.type === 'read');
-    this.#write(node, [`client asks #${number} ${say.request(what)}`]);
+    this.#write(node, [`client asks #${number} ${format.request(what)}`]);
   }
 
   answered({ node }: Life, number: number, what: Answer): void {
     const isRead = this.#nodes.get(node)?.isRead;
-    const text = say.answer(what, isRead?.get(number) ?? false);
+    const text = format.answer(what, isRead?.get(number) ?? false);
     isRead?.delete(number);
     this.#write(node, [`answers #${number} ${text}`]);
   }
@@ -193,7 +193,7 @@ export class Trace implements SimObserver {
     if (!this.#isFull && (HUSHED.has(kind) || isRoutine(message))) return;
     const text = kind.replaceAll('-', ' ');
     const said = kind.startsWith('fault-') ? text.toUpperCase() : text;
-    const details = [detail, message && say.peerMessage(message)].filter(
+    const details = [detail, message && format.peerMessage(message)].filter(
       (one) => one !== undefined,
     );
     this.#write(node, [details.length === 0 ? `* ${said}` : `* ${said}:`, ...listed(details)]);
@@ -226,9 +226,9 @@ function summary(records: readonly WalRecords[]): string[] {
   const entries = written(records.map((one) => one.entries ?? []));
   const bases = records.flatMap(({ base }) => base ?? []);
   return [
-    ...(hard === undefined ? [] : [say.hardState(hard)]),
-    ...bases.map((base) => `log behind ${say.position(base)}`),
-    ...(entries.length === 0 ? [] : [say.positions(entries)]),
+    ...(hard === undefined ? [] : [format.hardState(hard)]),
+    ...bases.map((base) => `log behind ${format.position(base)}`),
+    ...(entries.length === 0 ? [] : [format.positions(entries)]),
   ];
 }
 

@@ -77,7 +77,7 @@ interface Parts {
 }
 
 interface Told {
-  life: Life;
+  incarnation: Life;
   role: Role;
   term: number;
   commit: number;
@@ -128,9 +128,9 @@ export class ToldCluster {
       base: found?.base ?? LOG_START,
       entries: found?.entries ?? before?.log ?? [],
     };
-    const life: Life = { node: nodeId(id), number: (before?.life.number ?? 0) + 1 };
+    const incarnation: Life = { node: nodeId(id), number: (before?.incarnation.number ?? 0) + 1 };
     this.#nodes.set(id, {
-      life,
+      incarnation,
       role: 'follower',
       term: restored.hardState.term,
       commit: 0,
@@ -138,12 +138,12 @@ export class ToldCluster {
       hard: restored.hardState,
       end: before?.end ?? 100,
     });
-    this.observer.started(life, restored, 0);
+    this.observer.started(incarnation, restored, 0);
     return this;
   }
 
   stop(id: string, stop: Stop = { type: 'power-failure' }): this {
-    this.observer.stopped(this.#node(id).life, stop);
+    this.observer.stopped(this.#node(id).incarnation, stop);
     return this;
   }
 
@@ -160,7 +160,7 @@ export class ToldCluster {
       told.log.push(one);
     }
     const committed = told.log.slice(0, told.commit);
-    this.observer.stepped(told.life, inputs, {
+    this.observer.stepped(told.incarnation, inputs, {
       hardState,
       entries,
       write: entries.length > 0 ? 1 : undefined,
@@ -199,7 +199,7 @@ export class ToldCluster {
   write(id: string, ...records: readonly WalRecords[]): this {
     const told = this.#node(id);
     told.end += 100;
-    this.observer.written(told.life, 'wal', told.end, records);
+    this.observer.written(told.incarnation, 'wal', told.end, records);
     return this;
   }
 
@@ -231,10 +231,10 @@ export class ToldCluster {
   }
 
   apply(id: string, ...entries: readonly (Entry | number)[]): this {
-    const { life, log } = this.#node(id);
+    const { incarnation, log } = this.#node(id);
     for (const one of entries) {
       const applied = typeof one === 'number' ? defined(log[one - 1], `entry ${one}`) : one;
-      this.observer.applied(life, applied, undefined);
+      this.observer.applied(incarnation, applied, undefined);
     }
     return this;
   }
@@ -245,19 +245,19 @@ export class ToldCluster {
         ? { type: 'command', command: { type: 'put', key: 'k', value: '1' } }
         : { type: 'read', key: 'k', consistency: what === 'read' ? 'linearizable' : 'stale' };
     this.#requests += 1;
-    this.observer.submitted(this.#node(id).life, this.#requests, request);
+    this.observer.submitted(this.#node(id).incarnation, this.#requests, request);
     return this.#requests;
   }
 
   answer(id: string, request: number, appliedIndex: number, servedBy: string = id): this {
     const served = { servedBy: nodeId(servedBy), term: this.#node(servedBy).term, appliedIndex };
     const answer: Answer = { type: 'ok', value: null, applied: true, ...served };
-    this.observer.answered(this.#node(id).life, request, answer);
+    this.observer.answered(this.#node(id).incarnation, request, answer);
     return this;
   }
 
   lifeOf(id: string): Life {
-    return this.#node(id).life;
+    return this.#node(id).incarnation;
   }
 
   #node(id: string): Told {

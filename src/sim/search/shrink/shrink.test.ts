@@ -153,8 +153,8 @@ test.each(QUICK)(
   async (defect) => {
     const { scenario, violation } = await failing(defect);
     // The large reductions come first, so a small budget is enough.
-  const options = { defect, budget: { tries: 600, events: 1_000_000 } };
-  const { before, after, result, ...shrunk } = await shrink(scenario, violation, options);
+    const options = { defect, budget: { tries: 600, events: 1_000_000 } };
+    const { before, after, result, ...shrunk } = await shrink(scenario, violation, options);
     expect(result.violation?.invariant).toBe(violation.invariant);
     const entries = before.faults + before.operations;
     expect(after.faults + after.operations).toBeLessThanOrEqual(entries / 4);
