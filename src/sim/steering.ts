@@ -13,11 +13,11 @@ import { isBearable } from './faults/membership.ts';
 import type { ChangeReply } from './node.ts';
 import type { Simulation } from './simulation.ts';
 
-/** As in a real run: a change may have to wait for an election, and for nodes that are sent everything. */
+/** The limit in election timeouts. A change may wait for an election and for catch-up. */
 const ELECTIONS_MAX = 15;
 const AGAIN_NS = 100 * MILLISECOND;
 
-/** Members of a simulated cluster, changed as an operator would: by asking whoever leads, again and again. */
+/** Creates a membership control that retries at the current leader, like an operator. */
 export function membershipOf(
   sim: Simulation,
   cluster: SimCluster,
@@ -51,9 +51,9 @@ async function change(
   const { electionTimeout, requestTimeoutNs } = cluster.profile.node;
   const startedNs = sim.now();
   const endNs = startedNs + ELECTIONS_MAX * electionTimeout.maxNs;
-  let outcome: AdminOutcome = { type: 'refused', error: 'no node led that could be asked' };
+  let outcome: AdminOutcome = { type: 'refused', error: 'no leader was available' };
   let attempts = 0;
-  // Of damaged disks nothing can be promised: nobody asks for a majority of them.
+  // Never request a configuration whose quorum depends on damaged disks.
   while (isBearable(cluster, voters) && sim.now() < endNs) {
     const leader = cluster.nodes.find((node) => String(node) === cluster.leader);
     if (leader !== undefined) {
@@ -82,7 +82,7 @@ function outcomeOf(reply: ChangeReply): AdminOutcome {
   }
 }
 
-/** Leadership is handed over as an operator would have it: by asking whoever leads, again and again. */
+/** Creates a leadership control that retries at the current leader, like an operator. */
 export function leadershipOf(sim: Simulation, cluster: SimCluster): LeadershipControl {
   return { transfer: (to) => transfer(sim, cluster, to) };
 }
@@ -90,7 +90,7 @@ export function leadershipOf(sim: Simulation, cluster: SimCluster): LeadershipCo
 async function transfer(sim: Simulation, cluster: SimCluster, to: Name): Promise<AdminRequest> {
   const startedNs = sim.now();
   const endNs = startedNs + ELECTIONS_MAX * cluster.profile.node.electionTimeout.maxNs;
-  let outcome: AdminOutcome = { type: 'refused', error: 'no node led that could be asked' };
+  let outcome: AdminOutcome = { type: 'refused', error: 'no leader was available' };
   let attempts = 0;
   let termBefore: number | undefined;
   const ended = (last: AdminOutcome): AdminRequest => {
@@ -112,7 +112,7 @@ async function transfer(sim: Simulation, cluster: SimCluster, to: Name): Promise
   }
 }
 
-/** A machine without power says nothing: nobody waits for ever. */
+/** Sends one transfer request, with a timeout since a machine without power never responds. */
 function submitted(
   sim: Simulation,
   cluster: SimCluster,

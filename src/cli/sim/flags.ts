@@ -1,15 +1,15 @@
 import { availableParallelism } from 'node:os';
-import { type Constraints, type Scenario, simulated, soughtWith } from '../../sim/search/index.ts';
+import { simulated, soughtWith } from '../../sim/search/index.ts';
 import { DEFECTS } from '../../raft/defects/index.ts';
 import { SECOND } from '../../lib/duration.ts';
-import { quoted } from '../../report/index.ts';
-import { TRACE_LEVELS, type TraceLevel } from '../../sim/trace/trace.ts';
-import { readSimSchedule } from './schedule.ts';
+import { TRACE_LEVELS } from '../../sim/trace/trace.ts';
+import type { SeedRange, SimPlan, SimTask } from '../../experiments/sim/plan.ts';
+import { readSimSchedule } from '../../experiments/sim/schedule.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { durationFlag, integerFlag, oneOf } from '../../experiments/run/flag-values.ts';
 import { workloads } from '../../../workloads/index.ts';
 
-/** The options of `gong sim` as the parser gives them. */
+/** The parsed command-line flags of `gong sim`. */
 export interface SimFlags {
   readonly seed?: string;
   readonly seeds?: string;
@@ -33,46 +33,16 @@ export interface SimFlags {
   readonly verbose?: boolean;
 }
 
-/** What is to be run. */
-export type SimTask =
-  /** One run, in full view. */
-  | { readonly type: 'one'; readonly source: OneSource }
-  /** Many, until one fails. */
-  | { readonly type: 'many'; readonly seeds: SeedRange }
-  /** Every planted bug, until it is found. */
-  | { readonly type: 'defects' };
-
-export type OneSource =
-  | { readonly type: 'seed'; readonly seed: string }
-  | { readonly type: 'schedule'; readonly file: string; readonly scenario: Scenario };
-
-/** Both ends included. */
-export interface SeedRange {
-  readonly from: number;
-  readonly to: number;
-}
-
-export interface SimPlan {
-  readonly task: SimTask;
-  readonly constraints: Constraints;
-  readonly defect: string | undefined;
-  /** Wall time after which no other seed begins. */
-  readonly durationNs: number | undefined;
-  readonly threads: number;
-  readonly trace: { readonly file: string; readonly level: TraceLevel } | undefined;
-  readonly isShrunk: boolean;
-}
-
 const SEEDS_DEFAULT: SeedRange = { from: 1, to: 100 };
-/** Where the time ends the search. */
+/** The range used with `--duration`, where the time limit ends the search. */
 const SEEDS_ENDLESS: SeedRange = { from: 1, to: 1_000_000 };
 const NODES = { min: 1, max: 7 };
-/** A run keeps its history in memory: about a gigabyte for an hour. */
+/** A run keeps its history in memory, about 1 GiB per simulated hour. */
 const SIM_TIME_NS_LONG = 3600 * SECOND;
 const THREADS = { min: 1, max: 256 };
 
 /**
- * Reads the flags, and the schedule that they name.
+ * Validates the flags and loads the schedule file, if any.
  *
  * @throws UserError (`usage`)
  */
@@ -81,20 +51,20 @@ export function readSimFlags(flags: SimFlags): SimPlan {
   if (workloads.get(workload ?? '')?.isolationBy === 'dependencies') {
     throw usageError({
       code: 'GONG-E506',
-      what: `gong sim cannot do --workload ${workload}`,
-      why: 'simulated runs are judged by linearizability, key by key',
+      what: `gong sim does not support --workload ${workload}`,
+      why: 'simulated runs are checked for per-key linearizability only',
       fix: `simulate --workload txn or bank, or use gong run --workload ${workload}`,
     });
   }
   if (workload !== undefined) oneOf('--workload', workload, simulated.keys());
   if (defect !== undefined) oneOf('--defect', defect, DEFECTS.keys());
   oneOf('--trace-level', flags.traceLevel, TRACE_LEVELS);
-  const task = taskOf(flags);
+  const task = readTask(flags);
   if (flags.trace !== undefined && task.type !== 'one') {
     throw usageError({
       code: 'GONG-E194',
-      what: '--trace does not go with several seeds',
-      why: 'a trace is the story of one run',
+      what: '--trace cannot be used with multiple seeds',
+      why: 'a trace records a single run',
       fix: 'pass --seed N, or a schedule with --schedule FILE',
     });
   }
@@ -119,18 +89,21 @@ export function readSimFlags(flags: SimFlags): SimPlan {
         ? undefined
         : { file: flags.trace, level: flags.traceLevel === 'full' ? 'full' : 'story' },
     isShrunk: flags.shrink,
+    runsCorpus: flags.corpus !== false,
+    resultsDir: flags.resultsDir,
   };
 }
 
-/** What is possible and seldom meant, in a sentence; undefined for most. */
-export function remarkOnSim({ constraints }: Pick<SimPlan, 'constraints'>): string | undefined {
+/** Returns a warning if `--sim-time` is valid but unusually long. */
+export function simTimeWarning({ constraints }: Pick<SimPlan, 'constraints'>): string | undefined {
   const { simTimeNs = 0 } = constraints;
   return simTimeNs <= SIM_TIME_NS_LONG
     ? undefined
-    : 'each run keeps its history in memory, about 1 GiB an hour; more --seeds find more than a longer --sim-time';
+    : 'each run keeps its history in memory, about 1 GiB per hour; more --seeds find more bugs ' +
+        'than a longer --sim-time';
 }
 
-function taskOf(flags: SimFlags): SimTask {
+function readTask(flags: SimFlags): SimTask {
   const { seed, seeds, schedule, defects } = flags;
   const named = [
     ['--seed', seed],
@@ -138,21 +111,21 @@ function taskOf(flags: SimFlags): SimTask {
     ['--schedule', schedule],
   ].filter(([, value]) => value !== undefined);
   if (named.length > 1) {
-    const words = named.map(([word]) => word).join(' and ');
+    const names = named.map(([name]) => name).join(' and ');
     throw usageError({
       code: 'GONG-E192',
-      what: `${words} do not go together`,
-      why: 'each says by itself what is to be run',
-      fix: `leave all but one of them out`,
+      what: `${names} cannot be used together`,
+      why: 'each of these flags selects what to run',
+      fix: 'pass only one of them',
     });
   }
   if (defects === true) {
     if (flags.defect !== undefined || named.length > 0) {
       throw usageError({
         code: 'GONG-E193',
-        what: '--defects does not go with --defect, --seed or --schedule',
-        why: 'it hunts every planted bug, over many seeds',
-        fix: 'leave the other out, or hunt one with --defect NAME --seeds 1..1000',
+        what: '--defects cannot be used with --defect, --seed or --schedule',
+        why: '--defects searches for every planted bug over many seeds',
+        fix: 'remove the other flag, or search for one bug with --defect NAME --seeds 1..1000',
       });
     }
     return { type: 'defects' };
@@ -162,9 +135,9 @@ function taskOf(flags: SimFlags): SimTask {
     if (given.some((flag) => flag !== undefined)) {
       throw usageError({
         code: 'GONG-E195',
-        what: '--nodes, --sim-time, --workload and --drift-beyond-bound do not go with --schedule',
-        why: 'a schedule holds everything that its run depends on',
-        fix: 'leave them out, or change the file',
+        what: '--nodes, --sim-time, --workload and --drift-beyond-bound cannot be used with --schedule',
+        why: 'a schedule file already defines all parameters of its run',
+        fix: 'remove these flags, or edit the file',
       });
     }
     const source = {
@@ -179,7 +152,7 @@ function taskOf(flags: SimFlags): SimTask {
   return { type: 'many', seeds: seedRange(seeds) ?? fallback };
 }
 
-/** `1..500`. @throws UserError (`usage`) GONG-E191 */
+/** Parses a range such as `1..500`. @throws UserError (`usage`, GONG-E191) */
 function seedRange(text: string | undefined): SeedRange | undefined {
   if (text === undefined) return undefined;
   const match = /^(\d{1,15})\.\.(\d{1,15})$/.exec(text);
@@ -188,42 +161,7 @@ function seedRange(text: string | undefined): SeedRange | undefined {
   throw usageError({
     code: 'GONG-E191',
     what: `--seeds ${text} is not a range of seeds`,
-    why: 'it takes two whole numbers with two dots between them, the smaller one first',
-    fix: 'for example --seeds 1..500; one seed alone is --seed 17',
+    why: 'the format is FROM..TO, with two integers and FROM not greater than TO',
+    fix: 'pass for example --seeds 1..500, or --seed 17 for a single seed',
   });
-}
-
-/** The seeds of a range, as texts. */
-export function* seedsOf({ from, to }: SeedRange): Generator<string> {
-  for (let seed = from; seed <= to; seed++) yield String(seed);
-}
-
-/** What shows this run again, as one would type it. */
-export function commandOf(
-  what: { readonly seed: string } | { readonly schedule: string },
-  { constraints, defect }: Pick<SimPlan, 'constraints' | 'defect'>,
-): string {
-  const { simTimeNs, nodes, workload, driftsBeyondBound } = constraints;
-  const words = ['npx gong sim'];
-  if ('schedule' in what) words.push('--schedule', quoted(what.schedule));
-  else {
-    words.push('--seed', quoted(what.seed));
-    if (simTimeNs !== undefined) words.push('--sim-time', durationWord(simTimeNs));
-    if (nodes !== undefined) words.push('--nodes', String(nodes));
-    if (workload !== undefined) words.push('--workload', workload);
-    if (driftsBeyondBound === true) words.push('--drift-beyond-bound');
-  }
-  if (defect !== undefined) words.push('--defect', defect);
-  return words.join(' ');
-}
-
-function durationWord(ns: number): string {
-  for (const [unit, size] of [
-    ['s', 1e9],
-    ['ms', 1e6],
-    ['us', 1e3],
-  ] as const) {
-    if (ns % size === 0) return `${ns / size}${unit}`;
-  }
-  return `${ns}ns`;
 }

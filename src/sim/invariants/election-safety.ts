@@ -3,26 +3,27 @@ import type { NodeView } from './node-view.ts';
 import type { Report } from './report.ts';
 
 /**
- * At most one leader is elected in a term (Raft §5.2, Figure 3). A node that is elected again in a
- * later life counts as another one: it has forgotten that it led, and what it said.
+ * Checks that at most one leader is elected per term (Raft §5.2, Figure 3). A later incarnation of
+ * the same node counts as a different leader, because it has forgotten its leadership and its
+ * messages.
  */
 export function makeElectionSafety(report: Report): {
   elected(view: NodeView): void;
-  /** Terms above this one, which it led as the only voter, never reached its disk, nor another node. */
+  /** Forgets the terms after `above` that a sole voter led but never made durable. */
   forget(node: NodeId, above: number): void;
 } {
-  const leaders = new Map<number, Pick<NodeView, 'node' | 'life'>>();
+  const leaders = new Map<number, Pick<NodeView, 'node' | 'incarnation'>>();
   return {
-    elected({ node, life, term }) {
+    elected({ node, incarnation, term }) {
       const other = leaders.get(term);
-      if (other === undefined) leaders.set(term, { node, life });
+      if (other === undefined) leaders.set(term, { node, incarnation });
       else if (other.node !== node) {
         const sentence = `${node} leads in term ${term}, in which ${other.node} was elected before`;
         report('election-safety', [other.node, node], sentence);
-      } else if (other.life !== life) {
+      } else if (other.incarnation !== incarnation) {
         const sentence =
-          `${node} leads in term ${term} in its life ${life}, ` +
-          `though its life ${other.life} led in that term`;
+          `incarnation ${incarnation} of ${node} leads in term ${term}, which its incarnation ` +
+          `${other.incarnation} already led`;
         report('election-safety', [node], sentence);
       }
     },

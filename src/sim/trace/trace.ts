@@ -9,15 +9,15 @@ import type { WalRecords } from '../../raft/driver/wal.ts';
 import type { Happening, Life, SimObserver, Stop } from '../observer.ts';
 import { Lanes } from './lanes.ts';
 import { cell, effects, explains, isTold, type Known, sent, written } from './step.ts';
-import * as say from './words.ts';
+import * as format from './words.ts';
 import type { Violation } from '../violation.ts';
 
-/** Grows with every change of what a line looks like or means. */
+/** The trace format version. Increment it when the layout or meaning of a line changes. */
 export const TRACE_VERSION = 1;
 
 /**
- * `full` has every step, message, write and sync. `story` leaves out what only goes on as it should:
- * heartbeats and their answers, writes on their way to the disk.
+ * `full` shows every step, message, write and sync. `story` omits routine events: heartbeats, their
+ * responses and unsynced writes.
  */
 export const TRACE_LEVELS = ['story', 'full'] as const;
 export type TraceLevel = (typeof TRACE_LEVELS)[number];
@@ -25,13 +25,13 @@ export type TraceLevel = (typeof TRACE_LEVELS)[number];
 export interface TraceOptions {
   readonly nodes: readonly NodeId[];
   readonly level: TraceLevel;
-  /** Nanoseconds of simulated time. */
+  /** Returns the simulated time in nanoseconds. */
   readonly now: () => number;
-  /** Takes a line without its end. */
+  /** Receives each line, without a line terminator. */
   readonly sink: (line: string) => void;
 }
 
-/** What happens all the time, or shows in what follows: no part of a story. */
+/** The events that the `story` level omits as frequent or evident from their effects. */
 const HUSHED: ReadonlySet<string> = new Set([
   'connection-made',
   'connection-half-open',
@@ -46,7 +46,7 @@ const HUSHED: ReadonlySet<string> = new Set([
   'torn-whole',
 ]);
 
-/** Of heartbeats and acknowledgements there are always more. */
+/** Returns whether the message is a heartbeat or an append response. */
 function isRoutine(message: Uint8Array | undefined): boolean {
   if (message === undefined) return false;
   const { type, ...rest } = decodePeerMessage(message);
@@ -57,7 +57,7 @@ function isRoutine(message: Uint8Array | undefined): boolean {
     : raft.type === 'append-response';
 }
 
-/** Records that stand in a file and are not on the disk yet. */
+/** Records that were written to a file but are not durable yet. */
 interface Unsynced {
   readonly file: string;
   readonly end: number;
@@ -67,13 +67,13 @@ interface Unsynced {
 interface Lane {
   known: Known;
   unsynced: Unsynced[];
-  /** Requests that are not answered, by number: whether it is a read. */
+  /** Whether each pending request is a read, by request id. */
   readonly isRead: Map<number, boolean>;
 }
 
 /**
- * Writes what happens in a simulated cluster, line by line, for a person and for a golden file: the
- * same run gives the same bytes. The format stands in docs/simulator-traces.md.
+ * Writes the events of a simulated cluster as lines of text. The same run always gives the same
+ * bytes. docs/simulator-traces.md describes the format.
  */
 export class Trace implements SimObserver {
   readonly #options: TraceOptions;
@@ -108,11 +108,11 @@ export class Trace implements SimObserver {
       isRead: new Map(),
     });
     this.#lanes.set(node, 'up');
-    const log = entries.length === 0 ? 'empty log' : `log ${say.positions(entries)}`;
+    const log = entries.length === 0 ? 'empty log' : `log ${format.positions(entries)}`;
     const torn = tornBytes === 0 ? [] : [`cuts a torn tail of ${tornBytes} bytes`];
     this.#write(node, [
       number === 1 ? 'STARTS:' : `STARTS again (life ${number}):`,
-      ...listed([say.hardState(hardState), log, ...torn]),
+      ...listed([format.hardState(hardState), log, ...torn]),
     ]);
   }
 
@@ -122,7 +122,7 @@ export class Trace implements SimObserver {
     this.#nodes.delete(node);
     this.#lanes.set(node, 'down');
     const notes = lost.length === 0 ? [] : [`(not synced: ${lost.join(', ')})`];
-    this.#write(node, [say.stop(what), ...notes], 'X');
+    this.#write(node, [format.stop(what), ...notes], 'X');
   }
 
   stepped({ node }: Life, inputs: readonly Input[], ready: Ready): void {
@@ -135,7 +135,7 @@ export class Trace implements SimObserver {
     if (came.length === 0 && did.length === 0) return;
     if (this.#isFull) did.push(...sent(ready.messages), ...sent(ready.messagesAfterSync));
     const arrow = causes.length > 0 && did.length > 0 ? ['=>'] : [];
-    this.#write(node, [...listed(causes.map(say.input)), ...arrow, ...listed(did)]);
+    this.#write(node, [...listed(causes.map(format.input)), ...arrow, ...listed(did)]);
   }
 
   written({ node }: Life, file: string, end: number, records: readonly WalRecords[]): void {
@@ -159,22 +159,22 @@ export class Trace implements SimObserver {
   applied({ node }: Life, entry: Entry, applied: Applied | undefined): void {
     if (!this.#isFull) return;
     const again = applied?.isRepeated === true ? ', which was before: without effect' : '';
-    this.#write(node, [`applies ${say.contents([entry])}${again}`]);
+    this.#write(node, [`applies ${format.contents([entry])}${again}`]);
   }
 
   snapshot({ node }: Life, event: SnapshotEvent): void {
-    const text = say.snapshot(event);
+    const text = format.snapshot(event);
     if (text !== undefined) this.#write(node, [text]);
   }
 
   submitted({ node }: Life, number: number, what: Request): void {
     this.#nodes.get(node)?.isRead.set(number, what.type === 'read');
-    this.#write(node, [`client asks #${number} ${say.request(what)}`]);
+    this.#write(node, [`client asks #${number} ${format.request(what)}`]);
   }
 
   answered({ node }: Life, number: number, what: Answer): void {
     const isRead = this.#nodes.get(node)?.isRead;
-    const text = say.answer(what, isRead?.get(number) ?? false);
+    const text = format.answer(what, isRead?.get(number) ?? false);
     isRead?.delete(number);
     this.#write(node, [`answers #${number} ${text}`]);
   }
@@ -193,13 +193,13 @@ export class Trace implements SimObserver {
     if (!this.#isFull && (HUSHED.has(kind) || isRoutine(message))) return;
     const text = kind.replaceAll('-', ' ');
     const said = kind.startsWith('fault-') ? text.toUpperCase() : text;
-    const details = [detail, message && say.peerMessage(message)].filter(
+    const details = [detail, message && format.peerMessage(message)].filter(
       (one) => one !== undefined,
     );
     this.#write(node, [details.length === 0 ? `* ${said}` : `* ${said}:`, ...listed(details)]);
   }
 
-  /** The last line. */
+  /** Writes the last line of the trace. */
   ended(violation: Violation | undefined): void {
     if (violation === undefined) return this.#write(undefined, ['END']);
     const { invariant, section, sentence } = violation;
@@ -219,20 +219,20 @@ export class Trace implements SimObserver {
   }
 }
 
-/** What records say, in one list: `t3 vote n1`, `5..7@3`. */
+/** Summarizes WAL records, for example as `t3 vote n1` and `5..7@3`. */
 function summary(records: readonly WalRecords[]): string[] {
   let hard: HardState | undefined;
   for (const { hardState } of records) hard = hardState ?? hard;
   const entries = written(records.map((one) => one.entries ?? []));
   const bases = records.flatMap(({ base }) => base ?? []);
   return [
-    ...(hard === undefined ? [] : [say.hardState(hard)]),
-    ...bases.map((base) => `log behind ${say.position(base)}`),
-    ...(entries.length === 0 ? [] : [say.positions(entries)]),
+    ...(hard === undefined ? [] : [format.hardState(hard)]),
+    ...bases.map((base) => `log behind ${format.position(base)}`),
+    ...(entries.length === 0 ? [] : [format.positions(entries)]),
   ];
 }
 
-/** `a; b (3 times); c` in parts that stay together. */
+/** Formats items as `a; b (3 times); c`, in parts that are not wrapped. */
 function listed(items: readonly string[]): string[] {
   const counts = new Map<string, number>();
   for (const item of items) counts.set(item, (counts.get(item) ?? 0) + 1);
