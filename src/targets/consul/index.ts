@@ -6,7 +6,7 @@ import { connectTo } from './client.ts';
 import { consulInContainer, consulNode, hasGrpcTlsPort } from './launch.ts';
 import { SESSION_SECONDS_MIN } from './locks.ts';
 import { Prober } from './probe.ts';
-import { parseTunables, resolveSettings } from './settings.ts';
+import { consulSettings } from './settings.ts';
 
 const KEEPER = fileURLToPath(new URL('./keeper.ts', import.meta.url));
 
@@ -37,9 +37,9 @@ export function makeConsulTarget(): Target & LaunchableTarget {
         return consulInContainer(request);
       },
     },
-    resolveSettings,
+    resolveSettings: consulSettings.resolve,
     // A follower waits for one to two seconds, and asks for votes for as long at most.
-    electionTimeoutNsMax: (settings) => 4 * SECOND * parseTunables(settings).raftMultiplier,
+    electionTimeoutNsMax: (settings) => 4 * SECOND * consulSettings.parse(settings).raftMultiplier,
     probe: (url, timeoutNs) => prober.probe(url, timeoutNs),
     connect: (url, options) =>
       connectTo(url, options, { nameOf: () => prober.nameOf(url), sessionSecondsMin }),

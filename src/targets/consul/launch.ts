@@ -5,7 +5,7 @@ import { addressesOf, directAddress, type RelayPlan } from '../relay/announced.t
 import type { KeptProgram } from '../relay/run-to-end.ts';
 import type { Place } from '../relay/tcp.ts';
 import { SESSION_SECONDS_MIN } from './locks.ts';
-import { parseTunables } from './settings.ts';
+import { consulSettings } from './settings.ts';
 
 const VERSION_TIMEOUT_MS = 30_000;
 
@@ -98,7 +98,7 @@ function argsOf(
   { node, dataDir, host, clientPort, initial, settings }: LaunchRequest,
   { listens, announced, others }: Addresses,
 ): readonly string[] {
-  const { raftMultiplier } = parseTunables(settings);
+  const { raftMultiplier } = consulSettings.parse(settings);
   const { port } = announced;
   return [
     'agent',

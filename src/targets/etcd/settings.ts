@@ -8,6 +8,7 @@ import {
   TRUE_OR_FALSE,
 } from '../../lib/setting-forms.ts';
 import { UserError } from '../../lib/user-error.ts';
+import { defineSettings, type RawSettings } from '../define-settings.ts';
 
 /** What people tune of etcd, with units in the names. */
 export interface EtcdTunables {
@@ -26,122 +27,64 @@ export interface EtcdTunables {
   readonly cacert: string;
 }
 
-interface Tunable<T> extends Form<T> {
-  readonly name: string;
-  readonly fallback: string;
-  readonly meaning: string;
-}
+const STRING: Form<string> = { form: 'a string', parse: (text) => text };
 
-const TEXT: Form<string> = { form: 'a text', parse: (text) => text };
+const ACCESS = {
+  user: { type: STRING, default: '', help: 'the user name for authentication' },
+  passwordFile: { type: STRING, default: '', help: 'a file that overrides ETCDCTL_PASSWORD' },
+  cert: { type: STRING, default: '', help: 'the client certificate file' },
+  key: { type: STRING, default: '', help: 'the private key file of the client certificate' },
+  cacert: { type: STRING, default: '', help: "the CA file for the nodes' certificates" },
+};
 
-const TUNABLES = {
+/** The names of the authentication and TLS settings, which apply only to an existing cluster. */
+export const ACCESS_SETTINGS: readonly string[] = Object.keys(ACCESS).map((name) => `etcd.${name}`);
+
+const DEFINITIONS = {
   heartbeatIntervalNs: {
-    name: 'etcd.heartbeatInterval',
-    fallback: '100ms',
-    meaning: 'how often a leader lets its followers hear from it',
-    ...duration('1ms', '10s'),
+    name: 'heartbeatInterval',
+    type: duration('1ms', '10s'),
+    default: '100ms',
+    help: 'the time between heartbeats of the leader',
   },
   electionTimeoutNs: {
-    name: 'etcd.electionTimeout',
-    fallback: '1000ms',
-    meaning: 'how long a follower waits for its leader at least; at most it is twice that',
-    // Both bounds are etcd's own.
-    ...duration('5ms', '50s'),
+    name: 'electionTimeout',
+    type: duration('5ms', '50s'), // etcd enforces both bounds.
+    default: '1000ms',
+    help: 'the minimum election timeout; the maximum is twice as long',
   },
   snapshotCount: {
-    name: 'etcd.snapshotCount',
-    fallback: '100000',
-    meaning: 'entries that are committed between one snapshot and the next',
-    ...integer(10, 1_000_000_000),
+    type: integer(10, 1_000_000_000),
+    default: '100000',
+    help: 'the number of committed entries between snapshots',
   },
   preVote: {
-    name: 'etcd.preVote',
-    fallback: 'true',
-    meaning:
-      'asks whether an election could be won before a term begins; left alone, 3.4 does not and 3.5 does',
-    ...TRUE_OR_FALSE,
+    type: TRUE_OR_FALSE,
+    default: 'true',
+    help: "whether Raft uses pre-vote; etcd's own default is false in 3.4 and true in 3.5",
   },
   quotaBytes: {
-    name: 'etcd.quota',
-    fallback: '8GiB',
-    meaning: 'how large its database may grow before writes are refused; left alone, 2 GiB',
-    ...size('1MiB', '64GiB'),
+    name: 'quota',
+    type: size('1MiB', '64GiB'),
+    default: '8GiB',
+    help: "the database size at which writes are rejected; etcd's own default is 2 GiB",
   },
   containerVersion: {
-    name: 'etcd.containerVersion',
-    fallback: '3.5',
-    meaning: 'the release that runs in containers; on this machine the one that is installed does',
-    ...oneOf(['3.4', '3.5']),
+    type: oneOf(['3.4', '3.5']),
+    default: '3.5',
+    help: 'the release for containers; local clusters use the installed release',
   },
-  user: {
-    name: 'etcd.user',
-    fallback: '',
-    meaning: 'who Gong is to a cluster that has users',
-    ...TEXT,
-  },
-  passwordFile: {
-    name: 'etcd.passwordFile',
-    fallback: '',
-    meaning: 'the file that holds the password; without it ETCDCTL_PASSWORD does',
-    ...TEXT,
-  },
-  cert: {
-    name: 'etcd.cert',
-    fallback: '',
-    meaning: 'the file with the certificate of a client',
-    ...TEXT,
-  },
-  key: { name: 'etcd.key', fallback: '', meaning: 'the file with the key to it', ...TEXT },
-  cacert: {
-    name: 'etcd.cacert',
-    fallback: '',
-    meaning: 'the file with the authority that signed the certificates of the nodes',
-    ...TEXT,
-  },
-} satisfies { readonly [K in keyof EtcdTunables]: Tunable<EtcdTunables[K]> };
+  ...ACCESS,
+};
 
-const ALL: readonly Tunable<unknown>[] = Object.values(TUNABLES);
+const parser = defineSettings<EtcdTunables>('etcd', 'GONG-E227', DEFINITIONS, {
+  unknownCode: 'GONG-E226',
+});
 
-/** Which say how a cluster that runs already lets clients in. */
-export const ACCESS_SETTINGS: readonly string[] = [
-  TUNABLES.user,
-  TUNABLES.passwordFile,
-  TUNABLES.cert,
-  TUNABLES.key,
-  TUNABLES.cacert,
-].map(({ name }) => name);
-
-/**
- * Settings by name over the defaults.
- *
- * @throws UserError (`usage`): GONG-E226 for an unknown name, GONG-E227 for a value not of its form, or values
- *   that do not go together
- */
-export function parseTunables(settings: Readonly<Record<string, string>>): EtcdTunables {
+/** @throws UserError (`usage`): GONG-E226 for an unknown name, GONG-E227 for invalid values */
+export function parseTunables(settings: RawSettings): EtcdTunables {
   refusePasswords(settings);
-  const unknown = Object.keys(settings).find((name) => !ALL.some((one) => one.name === name));
-  if (unknown !== undefined) {
-    throw new UserError({
-      kind: 'usage',
-      code: 'GONG-E226',
-      what: `setting ${unknown} is not known`,
-      why: `the etcd target knows ${ALL.map(({ name }) => name).join(', ')}`,
-      fix: 'correct the name after --set',
-    });
-  }
-  const tunables: EtcdTunables = {
-    heartbeatIntervalNs: valueOf(settings, TUNABLES.heartbeatIntervalNs),
-    electionTimeoutNs: valueOf(settings, TUNABLES.electionTimeoutNs),
-    snapshotCount: valueOf(settings, TUNABLES.snapshotCount),
-    preVote: valueOf(settings, TUNABLES.preVote),
-    quotaBytes: valueOf(settings, TUNABLES.quotaBytes),
-    containerVersion: valueOf(settings, TUNABLES.containerVersion),
-    user: valueOf(settings, TUNABLES.user),
-    passwordFile: valueOf(settings, TUNABLES.passwordFile),
-    cert: valueOf(settings, TUNABLES.cert),
-    key: valueOf(settings, TUNABLES.key),
-    cacert: valueOf(settings, TUNABLES.cacert),
-  };
+  const tunables = parser.parse(settings);
   const { heartbeatIntervalNs, electionTimeoutNs } = tunables;
   // It counts in whole milliseconds, and refuses to start otherwise.
   if ([heartbeatIntervalNs, electionTimeoutNs].some((ns) => ns % MILLISECOND !== 0)) {
@@ -161,30 +104,13 @@ export function parseTunables(settings: Readonly<Record<string, string>>): EtcdT
   return tunables;
 }
 
-/** Every tunable by name with the text that counts. @throws UserError as `parseTunables` */
-export function resolveSettings(
-  settings: Readonly<Record<string, string>>,
-): Readonly<Record<string, string>> {
+export function resolveSettings(settings: RawSettings): RawSettings {
   parseTunables(settings);
-  return Object.fromEntries(ALL.map(({ name, fallback }) => [name, settings[name] ?? fallback]));
-}
-
-function valueOf<T>(
-  settings: Readonly<Record<string, string>>,
-  { name, fallback, parse, form, meaning }: Tunable<T>,
-): T {
-  const text = settings[name] ?? fallback;
-  const parsed = parse(text);
-  if (parsed !== undefined) return parsed;
-  throw refused(
-    `${name}=${text} is not a value of this setting`,
-    `it takes ${form}; it is ${meaning}`,
-    `for example --set ${name}=${fallback}`,
-  );
+  return parser.resolve(settings);
 }
 
 /** Where people would put one, as `etcdctl --user NAME:PASSWORD` takes it. The message does not repeat it. */
-function refusePasswords(settings: Readonly<Record<string, string>>): void {
+function refusePasswords(settings: RawSettings): void {
   const isInUser = (settings['etcd.user'] ?? '').includes(':');
   if (!isInUser && settings['etcd.password'] === undefined) return;
   throw refused(

@@ -5,13 +5,15 @@ import type {
   Target,
 } from '../../contracts/target.ts';
 import { SECOND } from '../../lib/duration.ts';
-import { UserError } from '../../lib/user-error.ts';
+import { defineSettings } from '../define-settings.ts';
 import { requireProgram } from '../install/find.ts';
 import { debianVersions } from '../install/versions.ts';
 import { connectTo, MODELS } from './client.ts';
 import { natsNode } from './launch.ts';
 import { StreamProbe } from './probe.ts';
 import { BUCKET, QUEUES } from './streams.ts';
+
+const unknownFix = (): string => 'remove --set; to enable direct get, pass --read-mode direct';
 
 /** NATS JetStream: a key-value bucket, and a stream of queues. */
 export function makeNatsTarget(): Target & LaunchableTarget {
@@ -30,7 +32,7 @@ export function makeNatsTarget(): Target & LaunchableTarget {
       streams = new StreamProbe();
       return natsNode(request, requireProgram('nats', request.version));
     },
-    resolveSettings: refuseSettings,
+    resolveSettings: defineSettings('nats', 'GONG-E440', {}, { unknownFix }).resolve,
     // Fixed in the server: a follower waits for four to nine seconds.
     electionTimeoutNsMax: () => 9 * SECOND,
     probe: (url, timeoutNs) => streams.probe(url, timeoutNs),
@@ -53,16 +55,4 @@ function promises({ readMode, model }: PromiseContext): ConsistencyPromise {
       ? 'any replica answers reads from its own copy, which may be behind'
       : 'the leader asks no quorum before a read, so it may answer with old data when leaders change';
   return { consistency: 'weaker', models: MODELS, allows: ['stale-read'], note };
-}
-
-function refuseSettings(settings: Readonly<Record<string, string>>): Record<string, string> {
-  const [name] = Object.keys(settings);
-  if (name === undefined) return {};
-  throw new UserError({
-    kind: 'usage',
-    code: 'GONG-E440',
-    what: `${name} is not a setting of nats`,
-    why: 'this target has no settings',
-    fix: 'leave it out; --read-mode direct turns direct get on',
-  });
 }

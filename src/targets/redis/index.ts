@@ -19,14 +19,14 @@ import { Prober } from './probe.ts';
 import { promises } from './promises.ts';
 import { electionTimeoutNsMax, rolesOf } from './sentinel.ts';
 import { readServerSettings } from './server-settings.ts';
-import { parseTunables, resolveSettings, type Settings } from './settings.ts';
+import { redisSettings, type Settings } from './settings.ts';
 
 /** Redis or Valkey: a primary, its replicas, and perhaps Sentinels that replace the primary. */
 export function makeRedisTarget(
   flavor: 'redis' | 'valkey' = 'redis',
   chosen: Settings = {},
 ): Target & LaunchableTarget {
-  const tunables = parseTunables(flavor, chosen);
+  const tunables = redisSettings(flavor).parse(chosen);
   const hasFailover = tunables.sentinels > 0;
   const prober = new Prober();
   const launch = (request: LaunchRequest, parts: RedisNodeParts): LaunchSpec => {
@@ -45,7 +45,7 @@ export function makeRedisTarget(
     needsLeader: (f, readMode) => f !== 'read' || readMode === 'primary',
     configured: (settings) => makeRedisTarget(flavor, settings),
     nodesDefault(settings) {
-      const { sentinels } = parseTunables(flavor, settings);
+      const { sentinels } = redisSettings(flavor).parse(settings);
       return flavor === 'redis' && sentinels === 0 ? 5 : 3 + sentinels;
     },
     promises: (context) => promises(flavor, context),
@@ -59,7 +59,7 @@ export function makeRedisTarget(
       },
       container: { image: 'redis', launch: (request) => launch(request, IN_CONTAINER) },
     }),
-    resolveSettings: (settings) => resolveSettings(flavor, settings),
+    resolveSettings: redisSettings(flavor).resolve,
     ...(hasFailover && { electionTimeoutNsMax: () => electionTimeoutNsMax(tunables) }),
     probe: (url, timeoutNs) => prober.probe(url, timeoutNs),
     connect: (url, options) => connectTo(url, options, tunables.wait),

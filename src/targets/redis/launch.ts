@@ -9,7 +9,7 @@ import type { KeptProgram } from '../relay/run-to-end.ts';
 import type { Place } from '../relay/tcp.ts';
 import { roleNames } from '../roles.ts';
 import { rolesOf, sentinelConfig, SHORTEN_WAITS, wordsOf } from './sentinel.ts';
-import { type Flavor, parseTunables, type RedisTunables } from './settings.ts';
+import { type Flavor, redisSettings, type RedisTunables } from './settings.ts';
 
 const KEEPER = fileURLToPath(new URL('./keeper.ts', import.meta.url));
 
@@ -61,7 +61,7 @@ export function redisNode(
   flavor: Flavor = 'redis',
 ): LaunchSpec {
   const { dataDir, host, clientPort, peerPort, initial, settings } = request;
-  const tunables = parseTunables(flavor, settings);
+  const tunables = redisSettings(flavor).parse(settings);
   requireReplicas(flavor, tunables, initial.length);
   const own =
     tunables.sentinels > 0

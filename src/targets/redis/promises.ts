@@ -2,7 +2,7 @@ import type { AnomalyKind, Weakness } from '../../contracts/anomaly.ts';
 import type { ConsistencyPromise, PromiseContext } from '../../contracts/target.ts';
 import { hasReads } from '../../raft/client/calls.ts';
 import { MODELS } from './commands.ts';
-import { type Flavor, parseTunables } from './settings.ts';
+import { type Flavor, redisSettings } from './settings.ts';
 
 /** The kinds of fault that can restart a server. */
 const RESTARTS = ['kill', 'power', 'rolling', 'memory', 'disk', 'exec'];
@@ -10,7 +10,7 @@ const RESTARTS = ['kill', 'power', 'rolling', 'memory', 'disk', 'exec'];
 /** Sources: the pages on replication, persistence and Sentinel in Redis's documentation. */
 export function promises(flavor: Flavor, context: PromiseContext): ConsistencyPromise {
   const { readMode, settings, serverSettings, model = 'register' } = context;
-  const { sentinels, wait } = parseTunables(flavor, settings);
+  const { sentinels, wait } = redisSettings(flavor).parse(settings);
   // A write may be read before it is lost. An element whose removal is lost is delivered again.
   const loss: readonly AnomalyKind[] = ['lost-write', hasReads(model) ? 'dirty-read' : 'duplicate'];
   const weaknesses = [
@@ -47,7 +47,7 @@ export function restartWeaknesses(
   consequence: string,
 ): readonly Weakness[] {
   if (serverSettings === undefined) {
-    const isSynced = parseTunables(flavor, settings).fsync === 'always';
+    const isSynced = redisSettings(flavor).parse(settings).fsync === 'always';
     return isSynced ? [] : [{ allows, note: consequence, faults: RESTARTS }];
   }
   if (serverSettings[`${flavor}.fsync`] === 'always') return [];

@@ -21,7 +21,7 @@ import {
   type ServerSettings,
   stripPrefix,
 } from './server-settings.ts';
-import { parseTunables, requireOwnLogin, type SettingsOwner, type Tunables } from './settings.ts';
+import { requireOwnLogin, type SettingsOwner, sqlSettings, type Tunables } from './settings.ts';
 import { Table } from './table.ts';
 import type { Query } from './wire.ts';
 
@@ -109,7 +109,7 @@ export function sqlTarget(
   endpoints?: readonly string[],
 ): Target {
   const { name, wire, portDefault, launch, launchInContainer } = system;
-  const tunables = parseTunables(system, settings);
+  const tunables = sqlSettings(system).parse(settings);
   const isLaunched = endpoints === undefined;
   for (const url of endpoints ?? []) requireAddressOnly(system, url);
   /** URLs of nodes that have accepted the login. */
@@ -120,7 +120,7 @@ export function sqlTarget(
     return { url, portDefault, wire, login: { user, database, password, hasTls: tls === 'true' } };
   };
   const launching = (how: Launch) => (request: LaunchRequest) => {
-    const its = parseTunables(system, request.settings);
+    const its = sqlSettings(system).parse(request.settings);
     requireOwnLogin(name, its);
     return how(request, its);
   };
@@ -142,10 +142,7 @@ export function sqlTarget(
       container: { image: name, switchesUser: true, launch: launching(launchInContainer) },
     }),
     configured: (...run) => sqlTarget(system, ...run),
-    resolveSettings(given) {
-      const entries = Object.entries(parseTunables(system, given));
-      return Object.fromEntries(entries.map(([key, value]) => [`${name}.${key}`, value]));
-    },
+    resolveSettings: sqlSettings(system).resolve,
     async probe(url, timeoutNs): Promise<NodeStatus | ProbeFailure> {
       try {
         using connection = new Connection(reach(url));
@@ -186,14 +183,14 @@ function leadershipOf(system: SqlSystem): Partial<Target> {
     nodesDefault: () => 3,
     hasLeader: true,
     needsLeader: () => true,
-    electionTimeoutNsMax: (settings) => failover.timeoutNs(parseTunables(system, settings)),
+    electionTimeoutNsMax: (settings) => failover.timeoutNs(sqlSettings(system).parse(settings)),
   };
 }
 
 function promiseOf(system: SqlSystem, context: PromiseContext): ConsistencyPromise {
   const { settings, readMode, model, nodes = 1, serverSettings = {} } = context;
   const deployment = { nodes, readMode, model, servers: stripPrefix(system.name, serverSettings) };
-  const documented = system.documented(parseTunables(system, settings), deployment);
+  const documented = system.documented(sqlSettings(system).parse(settings), deployment);
   const { isolation, weaker } = documented;
   const weaknesses = [...(documented.weaknesses ?? [])];
   // This model is judged by linearizability, which has no names for the anomalies of a weak level.

@@ -1,37 +1,20 @@
 import { MILLISECOND } from '../../lib/duration.ts';
 import { duration } from '../../lib/setting-forms.ts';
-import { UserError } from '../../lib/user-error.ts';
+import { defineSettings, type RawSettings } from '../define-settings.ts';
 
-const TICK_TIME = 'zookeeper.tickTime';
-const TICK_TIME_DEFAULT = '400ms';
-const TICK_TIME_FORM = duration('50ms', '10s');
-
-/** After so many ticks of silence, leader and follower give each other up. */
+/** The leader and a follower disconnect after this many ticks without a message. */
 export const SYNC_LIMIT = 5;
-/** A follower has so many ticks to join a new leader. */
+/** A follower has this many ticks to join a new leader. */
 export const INIT_LIMIT = 10;
 
-/** @throws UserError (`usage`, GONG-E431) for an unknown name, or a value out of bounds */
-export function tickTimeMs(settings: Readonly<Record<string, string>>): number {
-  const { [TICK_TIME]: text = TICK_TIME_DEFAULT, ...others } = settings;
-  const [unknown] = Object.keys(others);
-  const tickNs = TICK_TIME_FORM.parse(text);
-  if (unknown === undefined && tickNs !== undefined) return Math.round(tickNs / MILLISECOND);
-  throw new UserError({
-    kind: 'usage',
-    code: 'GONG-E431',
-    what:
-      unknown === undefined
-        ? `${TICK_TIME}=${text} is not a value of this setting`
-        : `${unknown} is not a setting of zookeeper`,
-    why: `its one setting is ${TICK_TIME}, which takes ${TICK_TIME_FORM.form}`,
-    fix: `for example --set ${TICK_TIME}=${TICK_TIME_DEFAULT}`,
-  });
+const { parse } = defineSettings('zookeeper', 'GONG-E431', {
+  tickTime: { type: duration('50ms', '10s'), default: '400ms', help: 'the unit of all timeouts' },
+});
+
+export function tickTimeMs(settings: RawSettings): number {
+  return Math.round(parse(settings).tickTime / MILLISECOND);
 }
 
-/** Every setting with its final value. @throws UserError as `tickTimeMs` */
-export function resolveSettings(
-  settings: Readonly<Record<string, string>>,
-): Readonly<Record<string, string>> {
-  return { [TICK_TIME]: `${tickTimeMs(settings)}ms` };
+export function resolveSettings(settings: RawSettings): RawSettings {
+  return { 'zookeeper.tickTime': `${tickTimeMs(settings)}ms` };
 }

@@ -10,7 +10,7 @@ import { FATAL_PATTERNS, onThisMachine, redisNode } from '../launch.ts';
 import { Prober } from '../probe.ts';
 import { restartWeaknesses } from '../promises.ts';
 import { readServerSettings } from '../server-settings.ts';
-import { resolveSettings } from '../settings.ts';
+import { redisSettings } from '../settings.ts';
 import { LockClient } from './client.ts';
 import { Grants } from './grants.ts';
 
@@ -36,7 +36,7 @@ export function makeRedlockTarget(endpoints: readonly string[] = []): Target & L
       others.set(`http://${request.host}:${request.clientPort}`, links);
       return redisNode(request, onThisMachine('redis', request), 'redlock');
     },
-    resolveSettings: (settings) => resolveSettings('redlock', settings),
+    resolveSettings: redisSettings('redlock').resolve,
     async probe(url, timeoutNs) {
       const status = await prober.probe(url, timeoutNs);
       if (status === undefined || 'failure' in status) return status;
