@@ -16,24 +16,24 @@ import { defined } from '../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
 import { extended } from './extended.ts';
 
-/** How long a node may take to read what it has and to answer, or to refuse. */
+/** Time limit for a restarted node to load its data and either respond or exit. */
 const ANSWER_NS_MAX = 15 * SECOND;
 const LOOK_NS_MAX = 500 * MILLISECOND;
 const LOOK_STEP_NS = 20 * MILLISECOND;
-/** What is there to damage in any case. */
+/** The fallback kind of damage, which is possible with any data. */
 const USUAL: DamageKind = 'bit-flip';
 const KINDS: readonly DamageKind[] = [USUAL, 'missing-file', 'snapshot'];
-/** All bits of a byte but one would be no less damaged; this one is in the middle. */
+/** Any bit would do; this one is in the middle of the byte. */
 const FLIPPED_BIT = 0x10;
 
 export interface DamageParts {
   readonly target: Pick<Target, 'probe' | 'damage'>;
   readonly clock: Clock;
-  /** Gives up what is under way. */
+  /** Aborts the operation in progress. */
   readonly signal: AbortSignal;
 }
 
-/** The same cluster, whose nodes' data can be damaged if its target says how and its files can be reached. */
+/** Adds the data corruption fault, if the target supports it and node files are accessible. */
 export function withDamage(cluster: Cluster, parts: DamageParts): Cluster {
   const { files, processes } = cluster;
   if (parts.target.damage === undefined || files === undefined || processes === undefined) {
@@ -46,9 +46,8 @@ export function withDamage(cluster: Cluster, parts: DamageParts): Cluster {
   });
 }
 
-/** A node that was started on damaged data. */
 interface Damaged {
-  /** Puts back what was there. */
+  /** Restores the original data. */
   readonly undo: (stored: NodeFiles) => Promise<void>;
 }
 
@@ -66,7 +65,7 @@ type Parts = DamageParts & {
 class Damager implements DamageControl {
   readonly #parts: Parts;
   readonly #damaged = new Map<NodeId, Damaged>();
-  /** Those whose damage is in force: that they end is what they should do. */
+  /** Nodes with damaged data. Their exits are expected and are not reported as crashes. */
   readonly #excused = new Set<NodeId>();
   readonly #listeners: ((exit: UnexpectedExit) => void)[] = [];
 
@@ -86,7 +85,7 @@ class Damager implements DamageControl {
   async damage(nodes: readonly NodeId[], kind: string): Promise<DiskFault> {
     const wanted = defined(
       KINDS.find((one) => one === kind),
-      `there is no damage called ${kind}`,
+      `unknown kind of damage: ${kind}`,
     );
     await using healing = new AsyncDisposableStack();
     healing.defer(() => this.#heal(nodes));
@@ -102,7 +101,7 @@ class Damager implements DamageControl {
   async #damage(node: NodeId, wanted: DamageKind): Promise<DamageLook> {
     const { processes } = this.#parts;
     await processes.kill(node);
-    // With its next life a node may begin another file of its log; a snapshot takes longer.
+    // A restart may create another log file, so it is worth a retry. A snapshot takes longer.
     const mayComeSoon = wanted === 'missing-file';
     let found = await this.#try(node, mayComeSoon ? [wanted] : [wanted, USUAL]);
     if (found === undefined && mayComeSoon) {
@@ -113,7 +112,7 @@ class Damager implements DamageControl {
     }
     await processes.start(node);
     const answer = await this.#answerOf(node);
-    // Nobody knows what it would still do with it.
+    // An unresponsive node could still do anything with the damaged data.
     if (answer === 'silent') await processes.kill(node);
     const { done = null, damage } = found ?? {};
     const file =
@@ -121,7 +120,7 @@ class Damager implements DamageControl {
     return { type: 'damage', node, wanted, done, file, answer };
   }
 
-  /** Does the first of these for which there is something in the node's data. */
+  /** Applies the first kind of damage that is possible with the node's current data. */
   async #try(node: NodeId, kinds: readonly DamageKind[]): Promise<Done | undefined> {
     const { files, target } = this.#parts;
     await using stored = await files.open(node);
@@ -147,9 +146,7 @@ class Damager implements DamageControl {
     return 'silent';
   }
 
-  /**
-   * Of a node that serves nothing is undone: it has repaired what was damaged, or has written over it.
-   */
+  /** Restores the data of stopped nodes. A running node has repaired or overwritten the damage. */
   async #heal(nodes: readonly NodeId[]): Promise<void> {
     const { processes } = this.#parts;
     await allEnded(
@@ -160,7 +157,7 @@ class Damager implements DamageControl {
             await using stored = await this.#parts.files.open(node);
             await damaged.undo(stored);
           }
-          // From here on it has no reason to end.
+          // From now on, an exit of the node counts as a crash.
           this.#excused.delete(node);
           await processes.start(node);
         }
@@ -171,7 +168,7 @@ class Damager implements DamageControl {
   }
 }
 
-/** @returns what undoes it */
+/** Applies the damage and returns a function that reverts it. */
 async function inflict(stored: NodeFiles, damage: Damage): Promise<Damaged['undo']> {
   const { path } = damage;
   if (!('at' in damage)) {
@@ -180,7 +177,7 @@ async function inflict(stored: NodeFiles, damage: Damage): Promise<Damaged['undo
   }
   const { at } = damage;
   const before = await stored.read(path, at, 1);
-  const byte = defined(before[0], `${path} has a byte ${at}`);
+  const byte = defined(before[0], `${path} has a byte at offset ${at}`);
   await stored.write(path, at, Uint8Array.of(byte ^ FLIPPED_BIT));
   return (later) => later.write(path, at, before);
 }

@@ -1,8 +1,8 @@
 import type { Cluster } from '../contracts/cluster.ts';
 
 /**
- * The same cluster, with some of its parts replaced or added. Controls are fields of their own in every
- * cluster, and so are taken over, whatever they are; its methods are called on itself.
+ * Returns a copy of the cluster with members added or replaced. Fault controls are own properties,
+ * so the spread copies them. Methods are forwarded to the original.
  */
 export function extended(cluster: Cluster, parts: Partial<Cluster>): Cluster {
   return {

@@ -13,20 +13,20 @@ function restartAll(prepare?: (store: FakeStore) => void) {
   const clock = new SimulatedClock();
   const store = new FakeStore(clock, 3);
   prepare?.(store);
-  const restarts = defined(store.cluster().restarts, 'its nodes can be asked to end');
+  const restarts = defined(store.cluster().restarts, 'the nodes support graceful shutdown');
   const fault = restarts.inTurn(ORDER, 'stop');
-  const done = (): Promise<void> => clock.drive(defined(fault.done, 'it ends by itself'));
+  const done = (): Promise<void> => clock.drive(defined(fault.done, 'a rolling restart finishes on its own'));
   return { clock, store, fault, done };
 }
 
-test('one node after the other is ended, each when all serve again', async () => {
+test('a rolling restart stops each node only after all nodes serve again', async () => {
   const { fault, done } = restartAll();
   await done();
   const served = { servesNs: expect.any(Number), endedByItself: true };
   expect(fault.seen).toMatchObject(ORDER.map((node) => ({ node, ...served })));
 });
 
-test('nor is the first one ended before all serve', async () => {
+test('a rolling restart does not stop the first node until all nodes serve', async () => {
   const { clock, store, fault, done } = restartAll(({ mute }) => mute.add(n3));
   await clock.drive(clock.sleep(3 * SECOND));
   expect(fault.seen).toEqual([]);
@@ -35,7 +35,7 @@ test('nor is the first one ended before all serve', async () => {
   expect(fault.seen.map(({ node }) => node)).toEqual(ORDER);
 });
 
-test('what does not serve again is not made worse by the next restart', async () => {
+test('a rolling restart ends when a restarted node does not serve again', async () => {
   const { fault, done } = restartAll((store) => {
     vi.spyOn(store.processes, 'start').mockResolvedValue();
   });
@@ -43,7 +43,7 @@ test('what does not serve again is not made worse by the next restart', async ()
   expect(fault.seen).toMatchObject([{ node: n2, servesNs: null }]);
 });
 
-test('a heal ends the waiting for a first turn', async () => {
+test('healing a rolling restart cancels the wait before the first restart', async () => {
   const { clock, fault } = restartAll(({ mute }) => mute.add(n3));
   await clock.drive(Promise.resolve(fault[Symbol.asyncDispose]()));
   expect(clock.now()).toBeLessThan(SECOND);

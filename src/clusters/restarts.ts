@@ -7,9 +7,9 @@ import { defined } from '../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
 import { extended } from './extended.ts';
 
-/** A node that was asked to end has so long to write down what it wants to keep. */
+/** Time limit for a graceful shutdown. */
 const GRACE_NS = 5 * SECOND;
-/** All are back in service by then, or the next one is not touched: what is broken is not to be broken more. */
+/** Time limit for all nodes to serve again. If it expires, the remaining restarts are skipped. */
 const SERVICE_NS_MAX = 60 * SECOND;
 const LOOK_NS_MAX = 500 * MILLISECOND;
 const LOOK_STEP_NS = 20 * MILLISECOND;
@@ -17,11 +17,11 @@ const LOOK_STEP_NS = 20 * MILLISECOND;
 export interface RestartParts {
   readonly target: Pick<Target, 'probe' | 'hasLeader' | 'roles'>;
   readonly clock: Clock;
-  /** Gives up what is under way. */
+  /** Aborts the operation in progress. */
   readonly signal: AbortSignal;
 }
 
-/** The same cluster, whose nodes can be restarted in turn if they can be asked to end. */
+/** Adds rolling restarts to a cluster whose nodes support graceful shutdown. */
 export function withRestarts(cluster: Cluster, parts: RestartParts): Cluster {
   const { processes } = cluster;
   if (processes?.stop === undefined) return cluster;
@@ -38,7 +38,7 @@ export function withRestarts(cluster: Cluster, parts: RestartParts): Cluster {
 type Parts = RestartParts & {
   readonly cluster: Cluster;
   readonly processes: ProcessControl;
-  /** Resolves when the node is down, to whether it ended by itself. */
+  /** Resolves once the node is down, to true if the node exited gracefully. */
   readonly end: Readonly<Record<'stop' | 'kill', (node: NodeId) => Promise<boolean>>>;
 };
 
@@ -55,7 +55,7 @@ class Restarts implements RestartControl {
     const all = this.#restartAll({ nodes, how, seen, signal: ended.signal });
     return {
       seen,
-      // What went wrong is told at the disposal.
+      // Disposal reports any error.
       done: all.catch(() => {}),
       [Symbol.asyncDispose]: async () => {
         ended.abort();
@@ -77,9 +77,9 @@ class Restarts implements RestartControl {
     readonly signal: AbortSignal;
   }): Promise<void> {
     const { nodes, how, seen, signal } = round;
-    // A step of an upgrade restarts only some nodes, and waits for the others too.
+    // An upgrade step restarts only some nodes, but waits for all of them.
     const all = how === 'stop' || how === 'kill' ? nodes : this.#parts.cluster.nodes;
-    // The first one waits as well: who was elected a moment ago is not known to all yet.
+    // Wait before the first restart too, because some nodes may not know a new leader yet.
     let areServing = await this.#untilAllServe(all, signal);
     for (const node of nodes) {
       if (!areServing || signal.aborted) return;
@@ -124,14 +124,14 @@ class Restarts implements RestartControl {
     };
   }
 
-  /** False when they did not in time, or one of the signals came first. */
+  /** Returns true once all nodes serve, or false on timeout or abort. */
   async #untilAllServe(nodes: readonly NodeId[], ended?: AbortSignal): Promise<boolean> {
     const { clock, processes } = this.#parts;
     const signal = AbortSignal.any([this.#parts.signal, ...(ended === undefined ? [] : [ended])]);
     const beganNs = clock.now();
     while (!signal.aborted && clock.now() - beganNs < SERVICE_NS_MAX) {
       if ((await this.#outOfService(nodes)).length === 0) return true;
-      // A node that stays down has ended by itself, and does not come back.
+      // A node that stays down has crashed and will not come back.
       const isDown = nodes.some((node) => processes.pid(node) === undefined);
       if (isDown && clock.now() - beganNs > GRACE_NS) return false;
       await clock.sleep(LOOK_STEP_NS, signal);
@@ -140,8 +140,8 @@ class Restarts implements RestartControl {
   }
 
   /**
-   * Those that do not answer and, where there is to be a leader, those that are not in the term of one: a node
-   * believes in a leader that was ended for a while.
+   * Returns the nodes that do not respond or, if the target has a leader, are not in the term of a
+   * current leader. The term matters because a node keeps reporting a stopped leader for a while.
    */
   async #outOfService(nodes: readonly NodeId[]): Promise<readonly NodeId[]> {
     const { cluster, target } = this.#parts;
@@ -152,7 +152,7 @@ class Restarts implements RestartControl {
     if (target.hasLeader !== true) return nodes.filter((_, i) => statuses[i] === undefined);
     const termMax = Math.max(...statuses.map((status) => status?.term ?? 0));
     const isLed = statuses.some((one) => one?.role === 'leader' && one.term === termMax);
-    // Some roles take no part in elections, and tell no term.
+    // Some roles do not take part in elections and report no term.
     const untold = target.roles === undefined ? undefined : termMax;
     const terms = statuses.map((status) => status && (status.term ?? untold));
     return nodes.filter((_, i) => !isLed || terms[i] !== termMax);

@@ -21,13 +21,13 @@ function steered(admin?: (store: FakeStore) => TargetAdmin, signal?: AbortSignal
     signal: signal ?? new AbortController().signal,
   });
   const change = (...voters: readonly string[]): Promise<AdminRequest> =>
-    clock.drive(defined(cluster.membership, 'it can').change(names(...voters)));
+    clock.drive(defined(cluster.membership, 'the target supports membership changes').change(names(...voters)));
   const transfer = (to: string): Promise<AdminRequest> =>
-    clock.drive(defined(cluster.leadership, 'it can').transfer(nodeId(to)));
+    clock.drive(defined(cluster.leadership, 'the target supports leadership transfers').transfer(nodeId(to)));
   return { clock, store, cluster, change, transfer };
 }
 
-test('a change is asked of the leader, and done when it is seen and complete', async () => {
+test('a membership change is sent to the leader and is done once the new voters are observed', async () => {
   const { store, change, cluster } = steered();
   expect(cluster.membership?.first).toEqual(FIRST);
   store.depose();
@@ -39,13 +39,13 @@ test('a change is asked of the leader, and done when it is seen and complete', a
   expect(store.voters).toEqual(['n2', 'n3', 'n4', 'n5']);
 });
 
-test('what is so already is not asked for', async () => {
+test('no admin request is sent when the cluster is already in the requested state', async () => {
   const { change, transfer } = steered();
   expect(await change('n3', 'n1', 'n2')).toMatchObject({ outcome: { type: 'done' }, attempts: 0 });
   expect(await transfer('n1')).toMatchObject({ outcome: { type: 'done' }, attempts: 0 });
 });
 
-test('whoever refuses is asked again until the time is up; that it refused is told', async () => {
+test('a rejected admin request is retried until the time limit and then reported as refused', async () => {
   const { store, change, transfer } = steered();
   store.refusesAdmin = 'not today';
   const changed = await change('n1', 'n2');
@@ -55,14 +55,14 @@ test('whoever refuses is asked again until the time is up; that it refused is to
   expect((await transfer('n2')).outcome).toEqual({ type: 'refused', error: 'not today' });
 });
 
-test('what was answered as done and is not seen is unknown: it may still come', async () => {
+test('an acknowledged admin request without a visible effect has an unknown outcome', async () => {
   const { store, change, transfer } = steered();
   store.pretendsAdmin = true;
   expect(await change('n1', 'n2')).toMatchObject({ outcome: { type: 'unknown' } });
   expect(await transfer('n2')).toMatchObject({ outcome: { type: 'unknown' } });
 });
 
-test('an answer that was lost does not make a change undone: it is looked at', async () => {
+test('an admin request whose response was lost is done once its effect is observed', async () => {
   const lost: AdminOutcome = { type: 'unknown', error: 'no answer in time' };
   const { change, transfer } = steered((store) => ({
     ...store.admin,
@@ -74,7 +74,7 @@ test('an answer that was lost does not make a change undone: it is looked at', a
   expect(await transfer('n2')).toMatchObject({ outcome: { type: 'done' }, attempts: 1 });
 });
 
-test('an unknown outcome is not forgotten for a later refusal', async () => {
+test('a later rejection does not replace the unknown outcome of an admin request', async () => {
   let isFirst = true;
   const { change } = steered((store) => ({
     ...store.admin,
@@ -87,7 +87,7 @@ test('an unknown outcome is not forgotten for a later refusal', async () => {
   expect((await change('n1', 'n2')).outcome).toEqual({ type: 'unknown', error: 'lost' });
 });
 
-test('a hand-over tells the term of the new leader, and that of the one before', async () => {
+test('a leadership transfer reports the terms of the new and the previous leader', async () => {
   const { store, transfer } = steered();
   store.depose();
   expect(await transfer('n3')).toMatchObject({
@@ -97,14 +97,14 @@ test('a hand-over tells the term of the new leader, and that of the one before',
   });
 });
 
-test('without a leader nobody is asked, and nothing has happened', async () => {
+test('without a leader, a membership change is refused and no request is sent', async () => {
   const { clock, store, change } = steered();
   store.electsNobody = true;
   await clock.drive(store.processes.kill(nodeId('n1')));
   expect(await change('n2', 'n3')).toMatchObject({ outcome: { type: 'refused' }, attempts: 0 });
 });
 
-test('an interrupted run gives up at once', async () => {
+test('an interrupted run abandons a membership change immediately', async () => {
   const stop = new AbortController();
   const { clock, store, change } = steered(undefined, stop.signal);
   store.refusesAdmin = 'not today';
@@ -113,7 +113,7 @@ test('an interrupted run gives up at once', async () => {
   expect(clock.now()).toBeLessThan(SECOND);
 });
 
-test('a cluster can be asked for what its target says how to ask for, and for nothing else', () => {
+test('a cluster offers exactly the admin operations that its target implements', () => {
   const { admin } = steered().store;
   const members = async () => undefined;
   const changeMembers: TargetAdmin['changeMembers'] = async () => ({ type: 'done' });

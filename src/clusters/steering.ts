@@ -13,26 +13,25 @@ import type { Target } from '../contracts/target.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
 import { extended } from './extended.ts';
 
-/** A change may have to wait for an election, and for nodes that are sent everything first. */
+/** A membership change may have to wait for an election and for new nodes to catch up. */
 const CHANGE_NS_MAX = 15 * SECOND;
 const TRANSFER_NS_MAX = 10 * SECOND;
-/** For one answer. */
+/** Timeouts for a single admin request. */
 const CHANGE_ANSWER_NS_MAX = 5 * SECOND;
 const TRANSFER_ANSWER_NS_MAX = 2 * SECOND;
 const LOOK_NS_MAX = 500 * MILLISECOND;
-/** Between two looks at what has become of a request, and between two attempts. */
+/** The interval between checks of a request's effect, and the delay before a retry. */
 const LOOK_STEP_NS = 20 * MILLISECOND;
 const AGAIN_NS = 100 * MILLISECOND;
 
-/** What is needed of a target to change its clusters. */
 export interface SteeringParts {
   readonly target: Pick<Target, 'probe' | 'admin'>;
   readonly clock: Clock;
-  /** Gives up what is under way. */
+  /** Aborts the operation in progress. */
   readonly signal: AbortSignal;
 }
 
-/** What a target's clusters can be asked for. */
+/** Returns the admin capabilities (membership, leadership) that the target supports. */
 export function steeringOf({ admin }: Pick<Target, 'admin'>): readonly Capability[] {
   const knowsMembers = admin?.members !== undefined && admin.changeMembers !== undefined;
   return [
@@ -41,7 +40,7 @@ export function steeringOf({ admin }: Pick<Target, 'admin'>): readonly Capabilit
   ];
 }
 
-/** The same cluster, whose members and leader can be changed as far as its target says how. */
+/** Adds membership changes and leadership transfers, as far as the target supports them. */
 export function withSteering(cluster: Cluster, parts: SteeringParts): Cluster {
   const steering = new Steering(cluster, parts);
   const capabilities = steeringOf(parts.target);
@@ -56,13 +55,13 @@ interface Leader {
   readonly term: number;
 }
 
-/** A request on its way. */
+/** An admin request that is retried until its effect is observed. */
 interface Pursuit {
   readonly asked: AdminRequest['asked'];
   readonly limitNs: number;
-  /** True when it has come about. */
+  /** Returns true once the cluster is in the requested state. */
   readonly isDone: (leader: Leader) => Promise<boolean>;
-  /** Undefined: not now. */
+  /** Sends the request. Returns undefined if it cannot be sent yet. */
   readonly ask: (leader: Leader, timeoutNs: number) => Promise<AdminOutcome | undefined>;
 }
 
@@ -99,7 +98,7 @@ class Steering {
         return known !== undefined && isAtRest(known) && areSame(known.voters, voters);
       },
       ask: async ({ node }, timeoutNs) => {
-        // Another change is under way, perhaps this one: it is not asked for twice.
+        // Do not send a request while a change is in progress: it may be this same change.
         if (known === undefined || !isAtRest(known)) return undefined;
         const limitNs = Math.min(timeoutNs, CHANGE_ANSWER_NS_MAX);
         return admin?.changeMembers?.(this.#cluster.url(node), voters, limitNs);
@@ -127,15 +126,12 @@ class Steering {
     return led === undefined ? request : { ...request, led };
   }
 
-  /**
-   * Asks the leader until it has come about. To ask again does no harm: what is asked for is a state, and
-   * not a step.
-   */
+  /** Sends the request to the leader until it takes effect. Admin requests are idempotent. */
   async #pursue({ asked, limitNs, isDone, ask }: Pursuit): Promise<AdminRequest> {
     const { clock, signal } = this.#parts;
     const startedNs = clock.now();
     const leftNs = (): number => startedNs + limitNs - clock.now();
-    let outcome: AdminOutcome = { type: 'refused', error: 'no node led that could be asked' };
+    let outcome: AdminOutcome = { type: 'refused', error: 'no leader was available' };
     let attempts = 0;
     let notBeforeNs = startedNs;
     const ended = (last: AdminOutcome): AdminRequest => {
@@ -151,7 +147,7 @@ class Steering {
             attempts++;
             outcome = isWorse(answer, outcome) ? answer : outcome;
             notBeforeNs = clock.now() + AGAIN_NS;
-            // It says so itself: it is looked at at once.
+            // The leader reported success, so verify the result immediately.
             if (answer.type === 'done' && leftNs() > 0) continue;
           }
         }
@@ -165,7 +161,7 @@ class Steering {
     return this.#parts.target.admin?.members?.(this.#cluster.url(node), LOOK_NS_MAX);
   }
 
-  /** Who says that it leads, of the highest term; undefined when nobody does. */
+  /** Returns the node that claims leadership in the highest term, if there is one. */
   async #leader(): Promise<Leader | undefined> {
     const { nodes } = this.#cluster;
     const leaders = await Promise.all(
@@ -180,15 +176,15 @@ class Steering {
   }
 }
 
-/** What may have happened is not forgotten for a later refusal. */
+/** A later rejection must not replace the outcome of an attempt that may have taken effect. */
 function isWorse(answer: AdminOutcome, before: AdminOutcome): boolean {
   return before.type === 'refused' || answer.type !== 'refused';
 }
 
-/** Of what was answered and not seen nobody knows whether it is still to come. */
+/** An acknowledged request whose effect was not observed may still take effect later. */
 function unseen(outcome: AdminOutcome): AdminOutcome {
   return outcome.type === 'done'
-    ? { type: 'unknown', error: 'it was answered as done, but no leader showed it' }
+    ? { type: 'unknown', error: 'the request was acknowledged, but no leader showed its effect' }
     : outcome;
 }
 

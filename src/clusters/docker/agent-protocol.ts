@@ -1,13 +1,13 @@
 import type { LinkRequest, SupervisorResult, ResultOf } from '../local/protocol.ts';
 
-/** What the harness and the agent in a pod say to each other: one JSON text a line, on its stdin and stdout. */
+/** Messages between the harness and a pod's agent, as JSON lines on its stdin and stdout. */
 
-/** Where every agent listens, on its pod's address, for others to see whether they reach it. */
+/** The port on which each agent accepts reachability probes from other pods. */
 export const PROBE_PORT = 7_299;
-/** The user whose connections leave the pod as they are; everybody else's go through the proxies. */
+/** The agent's user id. Connections of all other users are redirected to the proxies. */
 export const AGENT_UID = 7_299;
 
-/** Which of these pods can be reached: resolves as soon as all can, else when the time is over. */
+/** Finds the reachable hosts. The agent responds once all are reachable, or after `limitMs`. */
 export interface ReachRequest {
   readonly type: 'reach';
   readonly hosts: readonly string[];
@@ -30,6 +30,6 @@ export interface ToAgent {
 }
 
 export type FromAgent =
-  /** Number 0: it listens, and can be asked. */
+  /** A message with id 0 announces that the agent is ready. */
   | { readonly id: number; readonly result: AgentResult }
   | { readonly id: number; readonly failure: string };

@@ -17,7 +17,7 @@ vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 const [n1, n2] = [nodeId('n1'), nodeId('n2')];
 const HOUR_S = 3600;
 
-describe.skipIf(!hasEngine)('clocks of containers', () => {
+describe.skipIf(!hasEngine)('clock faults in containers', () => {
   const logDir = mkdtempSync(join(tmpdir(), 'gong-clocks-'));
   let cluster: Cluster;
   let clocks: ClockControl;
@@ -31,7 +31,7 @@ describe.skipIf(!hasEngine)('clocks of containers', () => {
       clusterId: `gong-test-clocks-${process.pid}`,
       uses: new Set(['clocks']),
     });
-    clocks = defined(cluster.clocks, 'it was asked for');
+    clocks = defined(cluster.clocks, 'the cluster was launched with clock faults');
     await Promise.all(cluster.nodes.map((node) => vi.waitFor(() => ask(node), 30_000)));
   });
   afterAll(async () => {
@@ -43,9 +43,9 @@ describe.skipIf(!hasEngine)('clocks of containers', () => {
     return fetch(`${cluster.url(node)}/status`, { signal: AbortSignal.timeout(10_000) });
   }
 
-  /** Whole hours by which the node's own word is ahead of this machine's clock. */
+  /** Returns the node's reported clock offset from this machine, rounded to hours. */
   async function hoursAhead(node: NodeId): Promise<number> {
-    const date = defined((await ask(node)).headers.get('date') ?? undefined, 'answers have one');
+    const date = defined((await ask(node)).headers.get('date') ?? undefined, 'responses have a Date header');
     return Math.round((Date.parse(date) - Date.now()) / 1000 / HOUR_S) + 0;
   }
 
@@ -53,7 +53,7 @@ describe.skipIf(!hasEngine)('clocks of containers', () => {
     return ((await (await ask(node)).json()) as FakeStatus).upMs;
   }
 
-  test('jump where they are told to, add up, and are right again; time that passed goes on', async () => {
+  test('clock jumps affect only the chosen nodes, add up, heal, and leave monotonic time alone', async () => {
     const begunMs = performance.now();
     const upBefore = await upMs(n1);
     const back = await clocks.jump([n1], -5 * HOUR_S * SECOND);
@@ -84,8 +84,8 @@ describe.skipIf(!hasEngine)('clocks of containers', () => {
     ]);
   });
 
-  test('are as wrong for a node that starts again, and can be set while it is down', async () => {
-    const processes = defined(cluster.processes, 'it has some');
+  test('a clock offset survives a restart and can be changed while the node is down', async () => {
+    const processes = defined(cluster.processes, 'the cluster has process control');
     await clocks.jump([n1], 7 * HOUR_S * SECOND);
     await processes.kill(n1);
     await clocks.jump([n1], HOUR_S * SECOND);

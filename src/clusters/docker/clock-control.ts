@@ -8,30 +8,30 @@ import { CLIENT_PORT } from './pod.ts';
 import type { Pods } from './pods.ts';
 import { SeenFaults } from './seen-faults.ts';
 
-/** The pod's shell writes there how far the node's clock is off, as `+3600`. */
+/** The pod's shell writes the node's clock offset to a file here, in the form `+3600`. */
 const DIRECTORY = '/clock';
 const OFFSET_FILE = `${DIRECTORY}/ahead`;
 /**
- * libfaketime stands between the node and the C library, and looks at that file for each question about the
- * time of day. `$LIB` is for the dynamic linker: the directory has another name for each architecture.
+ * libfaketime intercepts wall-clock calls to the C library and rereads the offset file on each
+ * call. The dynamic linker expands `$LIB` to the architecture's library directory.
  *
- * Rates that are wrong are for the simulator: libfaketime counts them from the start of the process, so that a
- * change has the monotonic clock jump, back as well, and no clock of a machine does that.
+ * Clock drift is left to the simulator. libfaketime applies a rate from process start, so changing
+ * the rate would make the monotonic clock jump, even backwards.
  */
 const ENVIRONMENT = [
   'LD_PRELOAD=/usr/$LIB/faketime/libfaketimeMT.so.1',
   `FAKETIME_TIMESTAMP_FILE=${OFFSET_FILE}`,
   'FAKETIME_NO_CACHE=1',
   'FAKETIME_DONT_FAKE_MONOTONIC=1',
-  // It is for families of processes, and outlives one that is killed.
+  // libfaketime's shared memory serves process trees and would leak after a kill.
   'FAKETIME_DISABLE_SHM=1',
 ];
-/** A node reads its clock anew once a second, for the headers of its answers. */
+/** A node refreshes the time for its `Date` response header only once per second. */
 const SHOWN_MS_MAX = 10_000;
 const LOOK_MS = 50;
 const ERROR_NS = 2 * SECOND;
 
-/** Wall clocks that can be wrong. Only of nodes whose programs ask the C library for the time. */
+/** Wall-clock faults. They affect only nodes that read the time through the C library. */
 export const CLOCK_FEATURE: PodFeature = {
   capabilities: ['clocks'],
   async open() {
@@ -42,7 +42,7 @@ export const CLOCK_FEATURE: PodFeature = {
         Env: [...(options.Env ?? []), ...ENVIRONMENT],
       }),
       controls: async (pods) => ({ clocks: new PodClocks(pods) }),
-      // What is shared goes with the pods.
+      // The shared directory is removed with the pods.
       [Symbol.asyncDispose]: async () => {},
     };
   },
@@ -83,13 +83,13 @@ class PodClocks implements ClockControl {
     return this.#faults.healAll();
   }
 
-  /** Resolves when the node shows it. One that is down or stopped has the new time when it goes on. */
+  /** Sets the clock offset and waits until the node reports it, unless the node is unresponsive. */
   async #set(node: NodeId): Promise<void> {
     const aheadNs = [...this.#jumps]
       .filter(({ nodes }) => nodes.includes(node))
       .reduce((sum, jump) => sum + jump.aheadNs, 0);
     const offset = `${aheadNs < 0 ? '' : '+'}${(aheadNs / SECOND).toFixed(3)}`;
-    // SAFETY: in one step. A node that finds half of it, or nothing, ends.
+    // SAFETY: replace the file atomically. A node exits if it reads a partial or empty file.
     const write = `echo ${offset} >${OFFSET_FILE}.new && mv ${OFFSET_FILE}.new ${OFFSET_FILE}`;
     await this.#pods.pod(node).shell.run(write);
     const deadline = performance.now() + SHOWN_MS_MAX;
@@ -99,17 +99,14 @@ class PodClocks implements ClockControl {
       if (performance.now() > deadline) {
         const off = formatDuration(Math.abs(shownNs - aheadNs));
         throw new Error(
-          `the clock of ${node} does not follow: it is ${off} off what it was set to`,
+          `could not set the clock of ${node}: it differs from the requested time by ${off}`,
         );
       }
       await sleep(LOOK_MS);
     }
   }
 
-  /**
-   * By the node's own word: the date that stands in the header of its answers, whatever it answers. Null
-   * when it does not answer.
-   */
+  /** Measures the clock offset from the node's `Date` header. Returns null without a response. */
   async #aheadNs(node: NodeId): Promise<number | null> {
     const { address, shell } = this.#pods.pod(node);
     const ask = `printf 'HEAD / HTTP/1.0\\r\\n\\r\\n' | busybox nc -w 1 ${address} ${CLIENT_PORT}`;

@@ -5,7 +5,7 @@ import { pipeline } from 'node:stream/promises';
 import { DATA_DIR } from './pod.ts';
 import type { Pods } from './pods.ts';
 
-/** Copies what each node has stored out of its volume: `<node>.tar`. The nodes should be down, and write no more. */
+/** Copies each node's data volume to `<node>.tar`. Stop the nodes before calling this. */
 export async function archiveData(pods: Pods, directory: string): Promise<void> {
   if (pods.created.length === 0) return;
   await mkdir(directory, { recursive: true });

@@ -7,7 +7,7 @@ import { type Pod, Pods } from './pods.ts';
 
 const n1 = nodeId('n1');
 
-/** One node and its disk, of an engine that is not there. */
+/** Creates one node and its disk, with a fake Docker engine. */
 function scene() {
   const pods = new Pods([n1]);
   const exits: unknown[] = [];
@@ -28,7 +28,7 @@ function scene() {
     },
   };
   pods.add({ node: n1, process, container: { id: 'c1' } } as unknown as Pod);
-  /** What a small write meets. */
+  /** The error message that a probe write returns. */
   let trouble = '';
   const keeper = {
     deviceNumber: () => '7:1',
@@ -42,7 +42,7 @@ function scene() {
   return { disks, crash, exits, heal, meets: (words: string) => (trouble = words), process };
 }
 
-test('a node may end while its disk is full; once it was started again it may not', async () => {
+test('a node exit is expected while its disk is full, but is a crash after the heal', async () => {
   const { disks, crash, exits, heal, meets, process } = scene();
   meets('No space left');
   const fault = await disks.trouble([n1], { type: 'full' });
@@ -52,7 +52,7 @@ test('a node may end while its disk is full; once it was started again it may no
   expect(exits).toEqual([2]);
 });
 
-test('a node that does not recover from a power failure has crashed', async () => {
+test('a node that exits while recovering from a power failure is reported as crashed', async () => {
   const { disks, crash, exits, heal, process } = scene();
   const fault = await disks.failPower([n1]);
   process.start = async () => crash(3);
@@ -60,7 +60,7 @@ test('a node that does not recover from a power failure has crashed', async () =
   expect(exits).toEqual([3]);
 });
 
-test('a slow disk is no reason to end', async () => {
+test('a node exit during a slow disk fault is reported as a crash', async () => {
   const { disks, crash, exits, heal } = scene();
   const fault = await disks.trouble([n1], { type: 'slow', writesPerSecond: 5 });
   crash(4);

@@ -10,19 +10,19 @@ import type { Pods } from './pods.ts';
 type WriteLook = Extract<DiskLook, { type: 'write' }>;
 type Excuses = ReadonlyMap<NodeId, Disposable>;
 
-/** Writes that a look consists of, each synced. */
+/** The number of synced writes in one disk probe. */
 const WRITES = 5;
-/** A look that takes longer has seen that a disk is slow. */
+/** A probe that takes longer than this proves that the disk is slow. */
 const SLOW_LOOK_MS = 6_000;
-/** What a busy machine may need for one otherwise. */
+/** Time limit for all other probes, generous enough for a busy machine. */
 const LOOK_MS_MAX = 60_000;
 const LOOK_STEP_MS = 20;
-/** Where the file system itself keeps what it finds: no node looks there. */
+/** The directory for probe files. It belongs to the file system, so nodes do not read it. */
 const APART = 'lost+found';
 
 /**
- * Finds the control group of a container, whatever the engine's machine calls it and whichever version it has.
- * It is the writes of the node that are slowed down, and not those of others.
+ * A shell function that finds a container's cgroup under any name, for cgroup v1 or v2. Throttling
+ * by cgroup slows down only the node's own writes.
  */
 const GROUPS = `
 group() {
@@ -36,7 +36,7 @@ group() {
 }
 `;
 
-/** Faults of the disks that a keeper has made for the nodes of a cluster. */
+/** Injects faults into the disks that a `DiskManager` created. */
 export class KeptDisks implements DiskControl {
   readonly #keeper: DiskKeeper;
   readonly #pods: Pods;
@@ -50,7 +50,7 @@ export class KeptDisks implements DiskControl {
   async trouble(nodes: readonly NodeId[], trouble: DiskTrouble): Promise<DiskFault> {
     const looks: DiskLook[] = [];
     await using healing = new AsyncDisposableStack();
-    // Who cannot write has to end; a slow disk is no reason to.
+    // A node may exit when it cannot write, but not when its disk is only slow.
     const excuses: Excuses = trouble.type === 'slow' ? new Map() : this.#excusesOf(nodes, healing);
     healing.defer(async () => {
       await this.#heal(nodes, trouble);
@@ -64,8 +64,8 @@ export class KeptDisks implements DiskControl {
     looks.push(...seen);
     const spared = seen.find(({ error }) => (error === null) !== (trouble.type === 'slow'));
     if (spared !== undefined) {
-      const what = spared.error === null ? 'writes go through' : `writes fail: ${spared.error}`;
-      throw new Error(`the disk of ${spared.node} is not ${trouble.type}: ${what}`);
+      const what = spared.error === null ? 'writes succeed' : `writes fail: ${spared.error}`;
+      throw new Error(`the ${trouble.type} disk fault on ${spared.node} did not take effect: ${what}`);
     }
     return this.#fault(looks, healing.move());
   }
@@ -79,17 +79,17 @@ export class KeptDisks implements DiskControl {
       await this.#startAgain(nodes, excuses);
       for (const node of nodes) looks.push(await this.#afterwards(node));
     });
-    // Two files tell a power failure from a mere crash: this one is kept by it.
+    // Two marker files distinguish a power failure from a crash. The synced file must survive.
     const synced = (node: NodeId): string => `mounted ${node}
 /usr/sbin/xfs_io -f -c 'pwrite -q 0 4096' -c fsync /mnt/${node}/${APART}/synced`;
     await this.#keeper.run(nodes.map(synced).join('\n'));
-    // One moment for all: nobody goes on while the next one fails.
+    // Pause all nodes first, so that they lose power at the same moment.
     const running = nodes.filter((node) => processes.pid(node) !== undefined);
     await allEnded(running.map((node) => processes.pause(node)));
-    // SAFETY: without its log the file system forgets what no sync has asked for, and writes nothing more.
-    // Killed before, a node would have all written by the unmount that follows.
+    // SAFETY: a shutdown without a journal flush drops unsynced data and blocks further writes. If
+    // the node were killed first, the following unmount would flush all of its data.
     const fail = (node: NodeId): string => `/usr/sbin/xfs_io -x -c shutdown /mnt/${node}`;
-    // The other one is lost for certain: nobody is left whose sync could take it along.
+    // The unsynced file must be lost: all nodes are paused, so no other fsync can flush it.
     const unsynced = (node: NodeId): string => `echo 1 >/mnt/${node}/${APART}/unsynced`;
     await this.#keeper.run([...nodes.map(unsynced), ...nodes.map(fail)].join('\n'));
     await allEnded(nodes.map((node) => processes.kill(node)));
@@ -107,7 +107,7 @@ export class KeptDisks implements DiskControl {
       looks,
       [Symbol.asyncDispose]: () => {
         this.#inForce.delete(fault);
-        // A cluster that was stopped in order has no disks left to heal.
+        // A cluster that is shutting down has no disks left to heal.
         healed ??= this.#pods.isEnding ? Promise.resolve() : healing.disposeAsync();
         return healed;
       },
@@ -120,7 +120,7 @@ export class KeptDisks implements DiskControl {
     const place = `/mnt/${node}`;
     switch (trouble.type) {
       case 'full':
-        // What is asked for in one piece is had in part; what is left then, in smaller ones.
+        // A large allocation succeeds only in part; smaller allocations fill the remaining space.
         await this.#keeper.run(`
 sync -f ${place}
 for size in 1G 1G 1M 64K 4K 4K; do
@@ -150,7 +150,7 @@ sync -f ${place}`);
         }
         return;
       case 'read-only':
-        // Only a fresh mount can be written to again.
+        // The file system becomes writable again only after a fresh mount.
         await allEnded(nodes.map((node) => this.#pods.processes.kill(node)));
         await this.#keeper.run(nodes.map((node) => `repaired ${node}`).join('\n'));
         return;
@@ -165,11 +165,11 @@ sync -f ${place}`);
     }
   }
 
-  /** @param writesPerSecond - undefined: as many as it can */
+  /** @param writesPerSecond - undefined removes the limit */
   async #throttle(node: NodeId, writesPerSecond: number | undefined): Promise<void> {
     const device = this.#keeper.deviceNumber(node);
     const { id } = this.#pods.pod(node).container;
-    // A node that is down has no group, and gets a new one without limits.
+    // A stopped node has no cgroup, and its next cgroup starts without limits.
     await this.#keeper.run(`${GROUPS}
 group=$(group ${id})
 if [ -z "$group" ]; then exit 0; fi
@@ -181,7 +181,7 @@ else echo "${device} ${writesPerSecond ?? 0}" >"$group/blkio.throttle.write_iops
     return new Map(nodes.map((node) => [node, healing.use(this.#pods.excuseExits(node))]));
   }
 
-  /** Who was down and ends again has no excuse any more: its disk is whole, and it could not recover. */
+  /** Restarts stopped nodes. Their disks are healed, so another exit counts as a crash. */
   async #startAgain(nodes: readonly NodeId[], excuses: Excuses): Promise<void> {
     const { processes } = this.#pods;
     const down = nodes.filter((node) => processes.pid(node) === undefined);
@@ -193,7 +193,7 @@ else echo "${device} ${writesPerSecond ?? 0}" >"$group/blkio.throttle.write_iops
     );
   }
 
-  /** Tries what the node would try, and as one of its processes: what slows it down slows this down. */
+  /** Probes each disk with synced writes from inside the node's cgroup, so throttling applies. */
   async #look(
     nodes: readonly NodeId[],
     { isHealed, limitMs }: { readonly isHealed: boolean; readonly limitMs: number },
@@ -236,7 +236,7 @@ sh -c 'group=$1; [ -z "$group" ] || echo $$ >"$group/cgroup.procs"
     });
   }
 
-  /** Which of the two files have outlived the power failure. */
+  /** Reports which of the two marker files survived the power failure. */
   async #afterwards(node: NodeId): Promise<DiskLook> {
     const found = await this.#keeper.run(`mounted ${node}
 cd /mnt/${node}/${APART}
@@ -257,11 +257,11 @@ const ERRORS: readonly (readonly [text: string, code: string])[] = [
   ['No space left', 'ENOSPC'],
   ['Read-only file system', 'EROFS'],
   ['Input/output error', 'EIO'],
-  // What a file system says that has stopped half-way.
+  // A file system reports this error after it aborted in the middle of an update.
   ['Structure needs cleaning', 'EUCLEAN'],
 ];
 
-/** As the system calls say it; null for nothing. */
+/** Converts an error message to its errno name. Returns null for an empty message. */
 function errorIn(text: string): string | null {
   if (text === '') return null;
   return ERRORS.find(([words]) => text.includes(words))?.[1] ?? text;

@@ -2,11 +2,11 @@ import type { FileControl, NodeFiles } from '../../contracts/cluster.ts';
 import type { NodeId } from '../../contracts/names.ts';
 import type { DiskKeeper } from './disk-keeper.ts';
 
-/** The files of nodes that are down, on the disks that a keeper has made for them. */
+/** Gives access to the files of stopped nodes, on disks that a `DiskManager` created. */
 export function filesOn(keeper: DiskKeeper): FileControl {
   return {
     async open(node) {
-      // Where the node's life has ended a moment ago, its mount may not have.
+      // The mount of a node that has just exited may still exist.
       await keeper.run(`released ${node}\nmounted ${node}`);
       return filesOf(keeper, node);
     },

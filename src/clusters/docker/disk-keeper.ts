@@ -5,22 +5,22 @@ import { UserError } from '../../lib/user-error.ts';
 import { HolderShell } from './holder-shell.ts';
 import type { PodSite } from './pod-feature.ts';
 
-/** Disks of several nodes are mounted and let go of in one script, and a busy machine takes its time. */
+/** One script may mount and unmount the disks of several nodes on a busy machine. */
 const SCRIPT_LIMIT_MS = 60_000;
 
-/** Of each node; no more of it is used than the node writes. */
+/** The size of each node's disk. The image is sparse, so only written data uses memory. */
 const DISK_BYTES = 256 * 2 ** 20;
 
 /**
- * What the scripts have in common. Programs are called by their whole paths: the shell prefers its own, and
- * those know less.
+ * Shell functions shared by all scripts. Programs are called by absolute path, because the shell's
+ * built-in versions have fewer options.
  *
- * - `make NODE`: a disk. The device is told to go with its last user. The keeper is one of them, as long as
- *   it lives, and the node's mount another one: so nothing is left of it, whoever is killed.
- * - `mounted NODE`: the keeper sees what the node sees. While the node runs it is the same file system.
- * - `released NODE`: nobody has it mounted any more, and what comes next is a fresh mount.
- * - `repaired NODE`: the same after a bad end. Every machine looks at its file systems then, and corrects what
- *   they count: what is left wrong may refuse a write much later, and no store would be to blame.
+ * - `make NODE` creates a disk. The loop device detaches when its last user (this container or the
+ *   node's mount) is gone, so killing either leaks nothing.
+ * - `mounted NODE` mounts the disk here. A running node shares the same file system.
+ * - `released NODE` waits until the disk is unmounted everywhere, so the next mount is fresh.
+ * - `repaired NODE` also runs fsck, as a machine does after an unclean shutdown. Otherwise wrong
+ *   counters could fail a later write, through no fault of the store.
  */
 const PRELUDE = `
 mkdir -p /mnt /away
@@ -66,9 +66,8 @@ repaired() {
 `;
 
 /**
- * Owns the disks of a cluster: a file system for each node, on a loop device whose file is in the keeper's
- * memory, so that no disk of the machine makes them slow. It is a container that may mount and make loop
- * devices, and has no other power over the machine.
+ * Owns one file system per node, on a loop device that is backed by memory, so host disk speed has
+ * no effect. Its container may mount and create loop devices, and has no other privileges.
  */
 export class DiskKeeper {
   readonly #shell: HolderShell;
@@ -80,9 +79,9 @@ export class DiskKeeper {
   }
 
   /**
-   * Makes the disks, and of each the volume that a node's container mounts.
+   * Creates each node's disk and the Docker volume for it.
    *
-   * @throws UserError (`infrastructure`, GONG-E250) when this engine has no such disks
+   * @throws UserError (`infrastructure`, GONG-E250) when the engine cannot provide loop devices
    */
   static async open(site: PodSite): Promise<DiskKeeper> {
     const { engine, nodes, labels } = site;
@@ -91,7 +90,7 @@ export class DiskKeeper {
     const shell = await HolderShell.attach(docker, container);
     try {
       await container.start();
-      // Its devices are seen all over the machine: their files say whose they are.
+      // Loop devices are visible on the whole host, so the backing file's path names the cluster.
       await shell.run(`mkdir -p /memory/${site.name}\nln -s /memory/${site.name} /disks${PRELUDE}`);
       for (const node of nodes) await shell.run(strictly(`make ${node}`), SCRIPT_LIMIT_MS);
       const found = await shell.run('cd /disks && grep -H . *.device');
@@ -106,7 +105,7 @@ export class DiskKeeper {
           docker.createVolume({
             Name: site.volumeOf(node),
             Driver: 'local',
-            // Nothing is written before it must be: what is not synced is lost with the power.
+            // Delay journal commits, so that a power failure loses unsynced data.
             DriverOpts: { type: 'ext4', device, o: 'commit=600' },
             Labels: labels,
           }),
@@ -117,32 +116,32 @@ export class DiskKeeper {
       throw new UserError({
         kind: 'infrastructure',
         code: 'GONG-E250',
-        what: 'nodes cannot be given disks that fail',
+        what: 'could not create disks for disk faults',
         why: cause instanceof Error ? cause.message : String(cause),
-        fix: 'let the engine have loop devices and ext4 (`losetup -f` on its machine), or leave disk, power and damage out of --nemesis',
+        fix: 'enable loop devices and ext4 on the Docker host (check with `losetup -f`), or ' + 'remove disk, power and damage from --nemesis',
         cause,
       });
     }
   }
 
-  /** `7:3`, as control groups name it. */
+  /** Returns the `major:minor` device number that cgroups use, such as `7:3`. */
   deviceNumber(node: NodeId): string {
     const device = defined(this.#devices.get(node), `${node} has a disk`);
     return `7:${device.replace('/dev/loop', '')}`;
   }
 
-  /** Runs a script that ends with its first failure, and knows the words above. */
+  /** Runs a script with `set -e`. The script may call the functions in `PRELUDE`. */
   run(script: string): Promise<string> {
     return this.#shell.run(strictly(script), SCRIPT_LIMIT_MS);
   }
 }
 
-/** In a shell of its own: the keeper's goes on. */
+/** Uses a subshell, so that a failure does not end the container's shell. */
 function strictly(script: string): string {
   return `( set -e\n${script}\n)`;
 }
 
-/** To find that of a node. The types of the client do not know it. */
+/** The host's cgroup namespace exposes the nodes' cgroups. Dockerode's types lack this option. */
 const IN_GROUPS_OF_ALL = { CgroupnsMode: 'host' };
 
 function keeperOptions(site: PodSite, image: string): Dockerode.ContainerCreateOptions {
@@ -162,11 +161,11 @@ function keeperOptions(site: PodSite, image: string): Dockerode.ContainerCreateO
       NetworkMode: 'none',
       Tmpfs: { '/memory': `size=${site.nodes.length * DISK_BYTES}` },
       CapDrop: ['ALL'],
-      // To mount, to make devices, and to act on files that belong to a node.
+      // Needed to mount, to create devices, and to access files that a node owns.
       CapAdd: ['SYS_ADMIN', 'MKNOD', 'DAC_OVERRIDE'],
-      // Loop devices, and nothing else.
+      // Allow only loop devices.
       DeviceCgroupRules: ['b 7:* rwm', 'c 10:237 rwm'],
-      // Its profile for containers forbids to mount.
+      // Docker's default AppArmor profile forbids mounting.
       SecurityOpt: ['apparmor=unconfined'],
       ...IN_GROUPS_OF_ALL,
     },

@@ -3,14 +3,14 @@ import { filesOn } from './disk-files.ts';
 import { DiskKeeper } from './disk-keeper.ts';
 import type { PodFeature } from './pod-feature.ts';
 
-/** Nodes on disks of their own, which can be made to fail. */
+/** Gives each node its own disk, into which faults can be injected. */
 export const DISKS_FEATURE: PodFeature = {
   capabilities: ['disks', 'damage'],
   async open(site) {
     const keeper = await DiskKeeper.open(site);
     return {
       controls: async (pods) => ({ disks: new KeptDisks(keeper, pods), files: filesOn(keeper) }),
-      // The devices go with the keeper, which carries the labels of the run and is removed with them.
+      // The devices disappear with the manager's container, which is removed by its run labels.
       [Symbol.asyncDispose]: async () => {},
     };
   },

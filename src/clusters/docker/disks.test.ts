@@ -17,13 +17,13 @@ import { launchDockerCluster } from './launch.ts';
 import { engineHere, hasEngine } from '../../dev/testing/engine-here.ts';
 import { fakeContainer } from './testing/fake-container.ts';
 
-// Generous: a busy machine is no bug.
+// The timeouts allow for a busy machine.
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 240_000 });
 
 const [n1, n2] = [nodeId('n1'), nodeId('n2')];
 const clusterId = `gong-disks-${process.pid}`;
 
-/** What a program in the node's container gets when it writes and syncs so often: `ok`, or an error's code. */
+/** A script that writes and syncs `count` times, then prints `ok` or the error code. */
 const WRITE = `
 const fs = require('node:fs');
 const [file, count] = process.argv.slice(1);
@@ -52,11 +52,11 @@ async function inContainer(node: NodeId, ...command: string[]): Promise<string> 
 
 async function write(node: NodeId, file: string, count = 1) {
   const output = await inContainer(node, 'node', '-e', WRITE, file, String(count));
-  const [said, tookMs] = output.trim().split(' ');
-  return { said, tookNs: Number(tookMs) * MILLISECOND };
+  const [result, tookMs] = output.trim().split(' ');
+  return { result, tookNs: Number(tookMs) * MILLISECOND };
 }
 
-describe.runIf(hasEngine)('disks of nodes in containers', () => {
+describe.runIf(hasEngine)('disk faults in containers', () => {
   const directory = mkdtempSync(join(tmpdir(), 'gong-disks-'));
   const exits: UnexpectedExit[] = [];
   let cluster: Cluster;
@@ -72,10 +72,10 @@ describe.runIf(hasEngine)('disks of nodes in containers', () => {
       clusterId,
       uses: new Set(['disks']),
     });
-    disks = defined(cluster.disks, 'they are used');
-    processes = defined(cluster.processes, 'it has some');
+    disks = defined(cluster.disks, 'the cluster was launched with disk faults');
+    processes = defined(cluster.processes, 'the cluster has process control');
     cluster.onUnexpectedExit((exit) => exits.push(exit));
-    // Each has written that it started.
+    // Wait until each node has written its start counter.
     for (const node of cluster.nodes) {
       await vi.waitFor(() => fetch(`${cluster.url(node)}/status`), {
         timeout: 60_000,
@@ -88,36 +88,36 @@ describe.runIf(hasEngine)('disks of nodes in containers', () => {
     await cluster[Symbol.asyncDispose]();
     rmSync(directory, { recursive: true, force: true });
     expect(exits).toEqual([]);
-    // Where the engine runs on this machine, its devices are seen here.
+    // Loop devices are visible here only if the engine runs on this machine.
     await vi.waitFor(() => expect(devicesInUse()).toEqual([]), { timeout: 60_000, interval: 50 });
   });
 
-  test('a full disk takes nothing more, and takes it again after the heal; the other one always does', async () => {
+  test('a full disk rejects writes until the heal and does not affect another node', async () => {
     {
       await using _full = await disks.trouble([n1], { type: 'full' });
-      expect((await write(n1, '/data/full')).said).toBe('ENOSPC');
-      expect((await write(n2, '/data/full')).said).toBe('ok');
+      expect((await write(n1, '/data/full')).result).toBe('ENOSPC');
+      expect((await write(n2, '/data/full')).result).toBe('ok');
     }
-    expect((await write(n1, '/data/full')).said).toBe('ok');
+    expect((await write(n1, '/data/full')).result).toBe('ok');
   });
 
-  test('a disk that can only be read refuses writes; the heal starts its node on a fresh mount', async () => {
+  test('a read-only disk rejects writes, and the heal restarts its node on a fresh mount', async () => {
     await write(n1, '/data/before');
     const pid = processes.pid(n1);
     {
       await using _failed = await disks.trouble([n1], { type: 'read-only' });
-      // Which of them it is has changed with the versions of the kernel.
-      expect((await write(n1, '/data/later')).said).toMatch(/^(EROFS|EIO|EUCLEAN)$/);
+      // The error code depends on the kernel version.
+      expect((await write(n1, '/data/later')).result).toMatch(/^(EROFS|EIO|EUCLEAN)$/);
       expect(await inContainer(n1, 'ls', '/data')).toContain('before');
     }
     expect(processes.pid(n1)).toBeDefined();
     expect(processes.pid(n1)).not.toBe(pid);
-    expect((await write(n1, '/data/later')).said).toBe('ok');
+    expect((await write(n1, '/data/later')).result).toBe('ok');
   });
 
-  test('a slow disk lets no more writes through than it says, until the heal', async () => {
+  test('a slow disk limits the write rate until the heal', async () => {
     const writesPerSecond = 5;
-    // Of either version of control groups. How fast a disk is afterwards is the machine's business.
+    // Read the limits of cgroup v1 or v2. The speed after the heal depends on the machine.
     const limits = (): Promise<string> => {
       const files = ['io.max', 'blkio/blkio.throttle.write_iops_device'];
       const all = files.map((file) => `/sys/fs/cgroup/${file}`).join(' ');
@@ -125,24 +125,24 @@ describe.runIf(hasEngine)('disks of nodes in containers', () => {
     };
     {
       await using _slow = await disks.trouble([n1], { type: 'slow', writesPerSecond });
-      const { said, tookNs } = await write(n1, '/data/slow', 6);
-      expect(said).toBe('ok');
-      // A bound from below: a busy machine makes it longer. The first write may find a turn that is free.
+      const { result, tookNs } = await write(n1, '/data/slow', 6);
+      expect(result).toBe('ok');
+      // Assert only a lower bound, which load cannot break. The first write may not be delayed.
       expect(tookNs).toBeGreaterThan((4 / writesPerSecond) * 1_000 * MILLISECOND);
       expect(await limits()).toMatch(/^7:\d+ .*\b5\b/m);
     }
     expect(await limits()).not.toMatch(/^7:/m);
   });
 
-  test('a power failure of all takes their processes, and what was not synced; the heal starts them', async () => {
+  test('a power failure kills all nodes and drops unsynced data, and the heal restarts them', async () => {
     const nodes = [n1, n2];
     for (const node of nodes) {
-      expect((await write(node, '/data/synced')).said).toBe('ok');
+      expect((await write(node, '/data/synced')).result).toBe('ok');
     }
     const dark = await disks.failPower(nodes);
     expect(nodes.map((node) => processes.pid(node))).toEqual([undefined, undefined]);
     await dark[Symbol.asyncDispose]();
-    // A file that this test had not synced might be kept: anybody's sync takes along what is on its way.
+    // An unsynced file from this test might survive, because any fsync can flush it.
     const lost = { type: 'power-failure', hasSynced: true, hasUnsynced: false };
     expect(dark.looks).toEqual(nodes.map((node) => ({ ...lost, node })));
     for (const node of nodes) {
@@ -150,8 +150,8 @@ describe.runIf(hasEngine)('disks of nodes in containers', () => {
     }
   });
 
-  test('the files of a node that is down can be read, changed, taken away and put back', async () => {
-    const files = defined(cluster.files, 'they come with the disks');
+  test('the files of a stopped node can be read, modified, removed and restored', async () => {
+    const files = defined(cluster.files, 'disk faults include file access');
     await inContainer(
       n1,
       'sh',
@@ -183,16 +183,16 @@ describe.runIf(hasEngine)('disks of nodes in containers', () => {
     expect(await inContainer(n1, 'ls', '/data/a')).toBe('b\n');
   });
 
-  test('whatever was not healed is by healAll', async () => {
+  test('healAll heals all remaining disk faults', async () => {
     await disks.trouble([n1], { type: 'full' });
     await disks.failPower([n2]);
     await disks.healAll();
     expect(processes.pid(n2)).toBeDefined();
-    for (const node of [n1, n2]) expect((await write(node, '/data/last')).said).toBe('ok');
+    for (const node of [n1, n2]) expect((await write(node, '/data/last')).result).toBe('ok');
   });
 });
 
-/** Loop devices whose file is of this test's cluster. */
+/** Returns the loop devices that belong to this test's cluster. */
 function devicesInUse(): readonly string[] {
   if (!existsSync('/sys/block')) return [];
   return readdirSync('/sys/block').filter((device) => {

@@ -11,14 +11,14 @@ import { ask, optionsOfFile, status, until } from './testing/fake-cluster.ts';
 import { fakeContainer } from './testing/fake-container.ts';
 import { leftOf } from './testing/left-of.ts';
 
-// Generous: a busy machine is no bug.
+// The timeouts allow for a busy machine.
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 
 const [n1, n2, n3] = [nodeId('n1'), nodeId('n2'), nodeId('n3')];
 const optionsHere = optionsOfFile();
 
 describe.skipIf(!hasEngine)('a cluster in containers', () => {
-  /** One for all that leaves its nodes as they were. */
+  /** These tests share one cluster, so each must leave the nodes running. */
   const requests: LaunchRequest[] = [];
   const exits: UnexpectedExit[] = [];
   let cluster: Cluster;
@@ -35,7 +35,7 @@ describe.skipIf(!hasEngine)('a cluster in containers', () => {
     };
     options = { ...optionsHere(), container, spares: 1 };
     cluster = await launchDockerCluster(options);
-    processes = defined(cluster.processes, 'it has some');
+    processes = defined(cluster.processes, 'the cluster has process control');
     cluster.onUnexpectedExit((exit) => exits.push(exit));
     await Promise.all(cluster.nodes.map((node) => status(cluster, node)));
   });
@@ -45,7 +45,7 @@ describe.skipIf(!hasEngine)('a cluster in containers', () => {
     expect(exits).toEqual([]);
   });
 
-  test('nodes know each other by the addresses of their pods, and who is a member', async () => {
+  test('each node is launched with the pod addresses of its peers and the initial members', async () => {
     expect(cluster.spares).toEqual([n3]);
     const address = new Map(requests.map(({ node, host }) => [node, host]));
     expect(new Set(address.values()).size).toBe(3);
@@ -59,19 +59,19 @@ describe.skipIf(!hasEngine)('a cluster in containers', () => {
     await until(async () => expect((await status(cluster, n3)).received).toBe('hello'));
   });
 
-  test('ports are published on 127.0.0.1 alone, and lead to the node', async () => {
+  test('client ports are published only on 127.0.0.1 and reach the node', async () => {
     const [holder] = await engineHere().docker.listContainers({
       filters: { name: [`${options.clusterId}-n1$`] },
     });
     const ports = (holder?.Ports ?? []).filter(({ PublicPort }) => PublicPort !== undefined);
     expect(ports.map(({ IP }) => IP)).toEqual(['127.0.0.1']);
-    const port = defined(ports[0], 'one was found').PublicPort;
+    const port = defined(ports[0], 'a port is published').PublicPort;
     expect(port).toBeLessThan(32_768);
     const answer = await fetch(`http://127.0.0.1:${port}/status`);
     expect(await answer.json()).toMatchObject({ node: 'n1' });
   });
 
-  test('a killed node refuses connections, and starts again as another process with its data', async () => {
+  test('a killed node refuses connections and restarts as a new process with its data', async () => {
     const before = processes.pid(n2);
     const { starts } = await status(cluster, n2);
     expect(before).toBeGreaterThan(0);
@@ -88,7 +88,7 @@ describe.skipIf(!hasEngine)('a cluster in containers', () => {
     await until(() => expect(readFileSync(join(options.logDir, 'n2.log'), 'utf8')).toBe(log));
   });
 
-  test('a paused node answers nothing, and all of it once resumed; and it can be killed', async () => {
+  test('a paused node responds only after it is resumed, and can be killed while paused', async () => {
     const { starts } = await status(cluster, n1);
     await processes.pause(n1);
     await processes.pause(n1);
@@ -99,7 +99,7 @@ describe.skipIf(!hasEngine)('a cluster in containers', () => {
     await processes.resume(n1);
     expect(await answer).toMatchObject({ node: 'n1', starts });
     await processes.resume(n1);
-    // In that order, though nobody waits in between.
+    // The operations run in call order, although they are not awaited individually.
     await Promise.all([
       processes.pause(n1),
       processes.kill(n1),
@@ -110,24 +110,24 @@ describe.skipIf(!hasEngine)('a cluster in containers', () => {
   });
 });
 
-describe.skipIf(!hasEngine)('the end of a cluster in containers', () => {
-  test('an exit that nobody asked for is told once, also to who listens later', async () => {
+describe.skipIf(!hasEngine)('shutdown of a cluster in containers', () => {
+  test('an unexpected exit is reported once, even to a listener that is added later', async () => {
     const options = { ...optionsHere(), settings: { crash: 'n2' } };
     await using cluster = await launchDockerCluster(options);
     await until(() => expect(cluster.processes?.pid(n2)).toBeUndefined());
     const exits: UnexpectedExit[] = [];
     cluster.onUnexpectedExit((exit) => exits.push(exit));
     await until(() => expect(exits).toMatchObject([{ node: n2, code: 3, signal: null }]));
-    process.kill(defined(cluster.processes?.pid(n1), 'it runs'), 'SIGKILL');
+    process.kill(defined(cluster.processes?.pid(n1), 'n1 is running'), 'SIGKILL');
     await until(() => expect(exits[1]).toMatchObject({ node: n1, code: null, signal: 'SIGKILL' }));
     expect(exits).toHaveLength(2);
   });
 
-  test('disposal leaves nothing in the engine, whatever the nodes are at; it may come twice', async () => {
+  test('disposal removes all Docker resources in any node state, and is idempotent', async () => {
     const plain = { ...optionsHere(), settings: { deaf: 'n2' } };
     const options = { ...plain, archiveDir: join(plain.logDir, 'data') };
     const cluster = await launchDockerCluster(options);
-    const processes = defined(cluster.processes, 'it has some');
+    const processes = defined(cluster.processes, 'the cluster has process control');
     const exits: UnexpectedExit[] = [];
     cluster.onUnexpectedExit((exit) => exits.push(exit));
     await status(cluster, n2);
@@ -142,11 +142,11 @@ describe.skipIf(!hasEngine)('the end of a cluster in containers', () => {
     expect(await leftOf(engineHere(), options.clusterId)).toEqual([]);
     expect(exits).toEqual([]);
     await expect(processes.start(n1)).rejects.toThrow();
-    // What they had stored was kept: here the file in which the node counts its starts.
+    // The archive contains the node's data, such as its start counter file.
     expect(readFileSync(join(options.archiveDir, 'n2.tar'), 'latin1')).toContain('data/starts');
   });
 
-  test('a launch that is aborted, at whatever step, leaves nothing behind', async () => {
+  test('a launch that is aborted at any step leaves no Docker resources behind', async () => {
     for (const step of [2, 3, 5]) {
       let steps = 0;
       const signal = {
@@ -160,7 +160,7 @@ describe.skipIf(!hasEngine)('the end of a cluster in containers', () => {
     }
   });
 
-  test('a program that the image does not have is an error that names it', async () => {
+  test('launching a program that is missing from the image fails with an error that names it', async () => {
     const container = { image: 'raft', launch: () => ({ command: 'no-such', args: [], env: {} }) };
     const options = { ...optionsHere(), container };
     await expect(launchDockerCluster(options)).rejects.toMatchObject({

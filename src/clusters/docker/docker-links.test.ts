@@ -13,12 +13,12 @@ import { engineHere, hasEngine } from '../../dev/testing/engine-here.ts';
 import { ask, optionsOfFile, status, until } from './testing/fake-cluster.ts';
 import { runInContainer } from './testing/run-in-container.ts';
 
-// Generous: a busy machine is no bug.
+// The timeouts allow for a busy machine.
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 
 const [n1, n2, n3] = [nodeId('n1'), nodeId('n2'), nodeId('n3')];
 const optionsHere = optionsOfFile();
-/** All links of n1. */
+/** These groups select all links of n1. */
 const groups = [[n1], [n2, n3]];
 
 describe.skipIf(!hasEngine)('links between pods', () => {
@@ -33,7 +33,7 @@ describe.skipIf(!hasEngine)('links between pods', () => {
 
   beforeAll(async () => {
     cluster = await launchDockerCluster(options);
-    links = defined(cluster.links, 'they were asked for');
+    links = defined(cluster.links, 'the cluster was launched with link faults');
     tools = (await ensureImage(engineHere(), 'tools')).id;
     await Promise.all(cluster.nodes.map((node) => status(cluster, node)));
   });
@@ -52,12 +52,12 @@ describe.skipIf(!hasEngine)('links between pods', () => {
     await until(async () => expect((await ask(cluster, at)).received).toContain(text));
   }
 
-  /** Whether the clients' port of `to` can be reached from the pod of `from`: round every proxy. */
+  /** Returns whether the pod of `from` can reach the client port of `to`, bypassing the proxies. */
   async function reaches(from: NodeId, to: NodeId): Promise<boolean> {
     const { NetworkSettings } = await engineHere()
       .docker.getContainer(`${options.clusterId}-${to}`)
       .inspect();
-    const address = defined(NetworkSettings.Networks[options.clusterId], 'its own').IPAddress;
+    const address = defined(NetworkSettings.Networks[options.clusterId], 'the pod is on the cluster network').IPAddress;
     const script = `nc -w 1 ${address} ${CLIENT_PORT} </dev/null && echo connected`;
     const printed = await runInContainer(engineHere(), tools, script, {
       NetworkMode: `container:${options.clusterId}-${from}`,
@@ -65,7 +65,7 @@ describe.skipIf(!hasEngine)('links between pods', () => {
     return printed.includes('connected');
   }
 
-  test('partition: nothing crosses, whatever way it takes, and at the heal what waited arrives', async () => {
+  test('a partition blocks all traffic, and held data arrives after the heal', async () => {
     await send(n1, n2, 'before');
     await arrives(n2, 'before');
     {
@@ -83,7 +83,7 @@ describe.skipIf(!hasEngine)('links between pods', () => {
     await until(async () => expect(await reaches(n1, n2)).toBe(true));
   });
 
-  test('partition one way: what a node dials is cut, and what is dialled to it is not', async () => {
+  test("a one-way partition blocks a node's outgoing connections but not incoming ones", async () => {
     {
       await using _cut = await inject('partition', { links: ['n1->n2'] });
       await send(n1, n2, 'one-way');
@@ -96,7 +96,7 @@ describe.skipIf(!hasEngine)('links between pods', () => {
     await arrives(n2, 'one-way');
   });
 
-  test('cuts overlap: a link is open when none holds it; healAll ends all of them', async () => {
+  test('a link stays cut until all overlapping cuts are healed, and healAll heals them', async () => {
     const one = await links.cut([{ from: n1, to: n2 }]);
     await using _other = await inject('partition', { groups });
     await one[Symbol.asyncDispose]();
@@ -105,7 +105,7 @@ describe.skipIf(!hasEngine)('links between pods', () => {
     await until(async () => expect(await reaches(n1, n2)).toBe(true));
   });
 
-  test('slow: what is sent arrives when its time has come, or the link is slow no more', async () => {
+  test('a slow link delivers data after the delay, or as soon as it is healed', async () => {
     const slow = await inject('slow', { groups, delayNs: 60 * SECOND, jitterNs: 0 });
     await send(n1, n2, 'late');
     await send(n2, n3, 'in-time');
@@ -122,10 +122,10 @@ describe.skipIf(!hasEngine)('links between pods', () => {
     await little[Symbol.asyncDispose]();
   });
 
-  test('loss: packets are lost and counted, and no byte is missing in the end', async () => {
+  test('a lossy link drops and counts packets, but all bytes eventually arrive', async () => {
     const loss = await inject('loss', { groups, percent: 40 });
     const lost = async (): Promise<number> =>
-      defined((await links.traffic({ from: n1, to: n2 })).lostPackets, 'they are counted');
+      defined((await links.traffic({ from: n1, to: n2 })).lostPackets, 'lost packets are counted');
     let sent = '';
     await until(async () => {
       const text = `${sent.length}-`;
@@ -141,7 +141,7 @@ describe.skipIf(!hasEngine)('links between pods', () => {
     expect(await lost()).toBe(after);
   });
 
-  test('bandwidth: what is too much for a narrow link waits for its turn', async () => {
+  test('a bandwidth limit queues the data that exceeds it', async () => {
     const narrow = await inject('bandwidth', { groups, bytesPerSecond: 1024 });
     for (let i = 0; i < 8; i++) await send(n1, n2, 'x'.repeat(8_000));
     await send(n1, n2, 'end');
@@ -154,7 +154,7 @@ describe.skipIf(!hasEngine)('links between pods', () => {
     await arrives(n2, 'xend');
   });
 
-  test('reset: connections end on both sides, again and again, and new ones are made', async () => {
+  test('a reset fault repeatedly closes connections on both sides, and nodes reconnect', async () => {
     await send(n1, n2, 'connected');
     await arrives(n2, 'connected');
     const { ended } = await ask(cluster, n2);
@@ -165,7 +165,7 @@ describe.skipIf(!hasEngine)('links between pods', () => {
       expect((await ask(cluster, n2)).ended).toBeGreaterThan(ended + 1);
     });
     await reset[Symbol.asyncDispose]();
-    // It may be sent on a connection of whose end the node has not heard yet: then it is lost, and sent again.
+    // The node may send on a connection that was already reset, so retry a lost message.
     await until(async () => {
       await send(n1, n2, 'healed');
       expect((await ask(cluster, n2)).received).toContain('healed');

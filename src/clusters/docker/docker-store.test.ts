@@ -14,7 +14,7 @@ import { launchDockerCluster } from './launch.ts';
 import { hasEngine } from '../../dev/testing/engine-here.ts';
 import { optionsOfFile, until } from './testing/fake-cluster.ts';
 
-// Generous: a busy machine is no bug.
+// The timeouts allow for a busy machine.
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 
 const [n1, n2, n3, n4] = ['n1', 'n2', 'n3', 'n4'].map(nodeId) as [NodeId, NodeId, NodeId, NodeId];
@@ -27,10 +27,10 @@ describe.skipIf(!hasEngine)('the reference store in containers', () => {
   beforeAll(async () => {
     const plain = await launchDockerCluster({
       ...optionsHere(),
-      container: defined(target.container, 'it has an image'),
+      container: defined(target.container, 'the target has a container image'),
       nodes: 3,
       spares: 1,
-      // Who leads is to lead on, also where the machine has no time for it for a while.
+      // A long election timeout keeps the leader stable on a busy machine.
       settings: { 'raft.electionTimeout': '3000..4000ms' },
     });
     const parts = { target, clock: systemClock(), signal: new AbortController().signal };
@@ -45,7 +45,7 @@ describe.skipIf(!hasEngine)('the reference store in containers', () => {
         const status = await target.probe(cluster.url(node), SECOND);
         if (status !== undefined && 'role' in status && status.role === 'leader') return node;
       }
-      throw new Error('nobody leads');
+      throw new Error('no node is the leader');
     });
   }
 
@@ -54,7 +54,7 @@ describe.skipIf(!hasEngine)('the reference store in containers', () => {
     return nemesis.inject(cluster, { victims: [], leader: undefined, value }, shape, systemClock());
   }
 
-  test('rolling: every node is asked to end, does, and serves again as another process', async () => {
+  test('a rolling restart stops each node gracefully, and each serves again as a new process', async () => {
     const pids = cluster.nodes.map((node) => cluster.processes?.pid(node));
     const fault = (await inject('rolling', 'stop', { order: [n2, n3, n1] })) as SeenFault;
     await fault.done;
@@ -66,18 +66,18 @@ describe.skipIf(!hasEngine)('the reference store in containers', () => {
     expect(after.map((pid, i) => pid === pids[i])).toEqual([false, false, false, true]);
   });
 
-  test('transfer: those lead that are to, one after the other', async () => {
+  test('a transfer fault makes each chosen node the leader in turn', async () => {
     for (const to of [n2, n3]) {
       await using _asked = await inject('transfer', 'one', { to: [to] });
       await until(async () => expect(await leader()).toBe(to));
     }
   });
 
-  test('membership: a spare node votes in place of another, and at the heal all is as it was', async () => {
-    const membership = defined(cluster.membership, 'its target says how');
-    // One answer may come too late, and tells nothing then.
+  test('a membership fault replaces a voter with a spare node, and the heal reverts it', async () => {
+    const membership = defined(cluster.membership, 'the target supports membership changes');
+    // A single request may time out, so retry.
     const members = () =>
-      until(async () => defined(await membership.members(await leader()), 'it tells who they are'));
+      until(async () => defined(await membership.members(await leader()), 'the leader reports the members'));
     const changed = await inject('membership', 'replace', { changes: [[n2, n3, n4]] });
     expect(await members()).toMatchObject({ voters: [n2, n3, n4] });
     await changed[Symbol.asyncDispose]();

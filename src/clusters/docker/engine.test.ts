@@ -11,7 +11,7 @@ import { madeUpEngine } from './testing/made-up-engine.ts';
 const directory = mkdtempSync(path.join(tmpdir(), 'gong-engine-'));
 afterAll(() => rmSync(directory, { recursive: true }));
 
-/** What `connectEngine` throws in a process of its own, with this environment and user, after `before`. */
+/** Runs `before` and `connectEngine` in a child process, and returns the error that it throws. */
 async function failureIn(
   env: NodeJS.ProcessEnv,
   uid?: number,
@@ -33,14 +33,14 @@ async function failureIn(
 
 const absent = `unix://${directory}/absent.sock`;
 
-test('an engine that does not run is an error of the infrastructure that says how to start it', async () => {
+test('a stopped Docker engine causes an infrastructure error that explains how to start it', async () => {
   const error = await failureIn({ PATH: process.env['PATH'], DOCKER_HOST: absent });
   expect(error).toMatchObject({ kind: 'infrastructure', code: 'GONG-E201' });
   expect(error['what']).toContain(`${directory}/absent.sock`);
   expect(error['fix']).toMatch(/start/);
 });
 
-test.runIf(process.getuid?.() === 0)('a socket that may not be opened is told apart', async () => {
+test.runIf(process.getuid?.() === 0)('a Docker socket without access permission causes GONG-E202', async () => {
   const socket = path.join(directory, 'locked.sock');
   const server = createServer().listen(socket);
   chmodSync(directory, 0o755);
@@ -54,7 +54,7 @@ test.runIf(process.getuid?.() === 0)('a socket that may not be opened is told ap
   }
 });
 
-test('something else that listens there is no engine', async () => {
+test('a server that is not Docker on the Docker socket causes GONG-E203', async () => {
   const socket = path.join(directory, 'other.sock');
   const server = createServer((_request, response) => response.writeHead(404).end());
   server.listen(socket);
@@ -66,20 +66,20 @@ test('something else that listens there is no engine', async () => {
   }
 });
 
-test('an engine that accepts and stays silent is not waited for', async () => {
+test('connecting to a Docker socket that never responds times out', async () => {
   const socket = path.join(directory, 'silent.sock');
   const server = createServer(() => {}).listen(socket);
   try {
     const error = await failureIn({ DOCKER_HOST: `unix://${socket}` });
     expect(error).toMatchObject({ kind: 'infrastructure', code: 'GONG-E203' });
-    expect(error['why']).toContain('no answer');
+    expect(error['why']).toContain('no response');
   } finally {
     server.closeAllConnections();
     server.close();
   }
 });
 
-test('an engine of long ago is told by its version', async () => {
+test('a Docker engine with an outdated API version causes GONG-E270', async () => {
   const socket = path.join(directory, 'old.sock');
   const server = createServer((_request, response) =>
     response.writeHead(200, { 'Api-Version': '1.9' }).end('OK'),
@@ -93,7 +93,7 @@ test('an engine of long ago is told by its version', async () => {
   }
 });
 
-test('without the client of engines, which a clone may lack, it is said how to get it', async () => {
+test('a missing Docker client library causes an error that explains how to install it', async () => {
   const path = `${directory}/made-up.sock`;
   await using _engine = await madeUpEngine({ path });
   const withoutClient = `
@@ -106,13 +106,13 @@ test('without the client of engines, which a clone may lack, it is said how to g
   expect(error['fix']).toContain('npm ci');
 });
 
-test('an address that means nothing here is an error of usage', async () => {
+test('an unsupported DOCKER_HOST is a usage error', async () => {
   const error = await failureIn({ DOCKER_HOST: 'ssh://somewhere' });
   expect(error).toMatchObject({ kind: 'usage', code: 'GONG-E204' });
 });
 
-describe.runIf(hasEngine)('with an engine', () => {
-  test('it says what it is and where its ports are', async () => {
+describe.runIf(hasEngine)('with a Docker engine', () => {
+  test('the engine connection reports the version, architecture and host', async () => {
     const engine = engineHere();
     expect(engine.version).toMatch(/^\d+\.\d+/);
     expect(['amd64', 'arm64']).toContain(engine.architecture);

@@ -5,47 +5,46 @@ import { findOwnContainer, type OwnContainer } from './own-container.ts';
 import { connectionTo, ping, type Try } from './ping.ts';
 import { addressOf, type Place, placesOf } from './places.ts';
 
-/** A Docker engine that answers. */
+/** A connection to a running Docker engine. */
 export interface Engine {
-  /** Its API, in a version that both sides know. */
+  /** The API client, pinned to a version that both Gong and the engine support. */
   readonly docker: Dockerode;
-  /** Where it was found: `/var/run/docker.sock`, `localhost:2375`. */
+  /** The engine's address, such as `/var/run/docker.sock` or `localhost:2375`. */
   readonly address: string;
-  /** Where ports are reached that its containers publish: 127.0.0.1 unless it runs on another machine. */
+  /** The host on which published ports are reachable: 127.0.0.1 unless the engine is remote. */
   readonly host: string;
-  /** Its socket as its own machine knows it: what a container mounts that talks to it. */
+  /** The socket's path on the Docker host, for containers that need to mount it. */
   readonly socketPath: string;
   readonly version: string;
   readonly apiVersion: string;
-  /** As in Debian's packages and in images: `amd64`, `arm64`. */
+  /** The CPU architecture as Debian and Docker name it: `amd64` or `arm64`. */
   readonly architecture: string;
-  /** Where this process runs in one of its containers: they reach each other by their networks. */
+  /** The container of this engine in which Gong itself runs, if any. */
   readonly inside?: OwnContainer | undefined;
 }
 
-/** How long an engine may take that has answered a ping, on a machine with twenty processes for each core. */
+/** Timeout for an engine that responded to a ping. It allows for twenty processes per core. */
 const ANSWER_MS_MAX = 30_000;
-/** The newest that Gong was written for (Docker 29): what later ones change does not reach it. */
+/** The newest API version that Gong supports (Docker 29). Pinning it avoids later changes. */
 const API_KNOWN = '1.52';
-/** The engine's own machine may be a virtual one, where all makers put it in the same place. */
+/** The socket's path on the Docker host. All vendors use it inside their virtual machines too. */
 const USUAL_SOCKET = '/var/run/docker.sock';
 
 /**
- * Asks whether an engine is there that can be used, for who does not need it yet: the client, whose loading
- * takes a second, stays out of it.
+ * Checks that a usable engine exists, without loading the Docker client, which takes a second.
  *
- * @throws UserError (`infrastructure`) when there is none, with what to do about it: at once, but for one
- *   that accepts and stays silent
+ * @throws UserError (`infrastructure`) when there is none. This is immediate, unless a socket
+ *   accepts the connection and never responds.
  */
 export async function requireEngine(): Promise<void> {
   await findEngine();
 }
 
 /**
- * Finds the engine that people mean: see `placesOf`.
+ * Connects to the first usable engine among `listEngineLocations`.
  *
- * @throws UserError (`infrastructure`) as `requireEngine`, or when the engine answers a ping and nothing else;
- *   GONG-E209 (`usage`) when what talks to engines is not installed
+ * @throws UserError (`infrastructure`) like `requireEngine`, or when the engine responds only to
+ *   the ping; GONG-E209 (`usage`) when the Docker client library is not installed
  */
 export async function connectEngine(): Promise<Engine> {
   const found = await findEngine();
@@ -53,7 +52,7 @@ export async function connectEngine(): Promise<Engine> {
     throw cause.code === 'ERR_MODULE_NOT_FOUND' ? noClient(cause) : cause;
   });
   const silence = Promise.withResolvers<never>();
-  const timer = setTimeout(() => silence.reject(new Error('no answer')), ANSWER_MS_MAX);
+  const timer = setTimeout(() => silence.reject(new Error('no response')), ANSWER_MS_MAX);
   try {
     return await Promise.race([open(testcontainers, found), silence.promise]);
   } catch (cause) {
@@ -63,7 +62,6 @@ export async function connectEngine(): Promise<Engine> {
   }
 }
 
-/** An engine that has answered. */
 type Found = Try & { readonly apiVersion: string };
 
 function isFound(one: Try): one is Found {
@@ -72,7 +70,7 @@ function isFound(one: Try): one is Found {
 
 async function findEngine(): Promise<Found> {
   const tries: Try[] = [];
-  // One after the other: who has found the engine that is meant leaves all others alone.
+  // Ping sequentially, so that no other engine is contacted once the preferred one responds.
   for (const place of await placesOf(process.env)) {
     const one = await ping(place);
     if (isFound(one) && !isTooOld(one.apiVersion)) return one;
@@ -88,7 +86,7 @@ async function open(
 ): Promise<Engine> {
   const Client = await clientOf(testcontainers, place);
   const connect = (apiVersion: string): Dockerode =>
-    // What is not said it would take from the environment.
+    // Dockerode would take omitted options from the environment.
     new Client({
       host: undefined,
       socketPath: undefined,
@@ -114,17 +112,17 @@ async function open(
 }
 
 /**
- * The version that calls carry: without one they would be answered as the engine's newest says, and by engines
- * to come not at all.
+ * Chooses the API version for requests. Unversioned requests get the engine's newest behaviour, and
+ * future engines will reject them.
  *
- * @param oldest - that the engine still speaks; older engines do not say
+ * @param oldest - the engine's minimum API version, which older engines do not report
  */
 export function versionFor({ newest, oldest }: { newest: string; oldest?: string }): string {
   const known = isOlder(newest, API_KNOWN) ? newest : API_KNOWN;
   return oldest !== undefined && isOlder(known, oldest) ? oldest : known;
 }
 
-/** Where the engine's containers find its socket. */
+/** Returns the socket path that containers can mount to reach the engine. */
 function socketOf(
   place: Place,
   { Platform }: Dockerode.DockerVersion,
@@ -133,7 +131,7 @@ function socketOf(
   const override = process.env['TESTCONTAINERS_DOCKER_SOCKET_OVERRIDE'];
   if (override !== undefined) return override;
   if (!('path' in place)) return USUAL_SOCKET;
-  // Older engines have no platform, whatever the types say.
+  // Older engines omit `Platform`, although the types require it.
   const { Name: platform = '' } = (Platform as Partial<typeof Platform> | undefined) ?? {};
   const isInVirtualMachine =
     process.platform !== 'linux' ||
@@ -145,8 +143,8 @@ function socketOf(
 let client: typeof Dockerode | undefined;
 
 /**
- * The client that testcontainers has. It would look for an engine by rules of its own, and goes on to the next
- * one when one fails; so it is told where this one is, and only its client is taken.
+ * Returns the Dockerode class that testcontainers bundles. The environment temporarily names our
+ * engine, because testcontainers would otherwise search for one by its own rules.
  */
 async function clientOf(
   { getContainerRuntimeClient }: typeof import('testcontainers'),
@@ -155,7 +153,7 @@ async function clientOf(
   if (client !== undefined) return client;
   const told: NodeJS.ProcessEnv = {
     DOCKER_HOST: 'path' in place ? `unix://${place.path}` : `tcp://${addressOf(place)}`,
-    // Where /.dockerenv exists it would look for a gateway, at worst by an image that it has to pull.
+    // If /.dockerenv exists, testcontainers would search for a gateway and might pull an image.
     TESTCONTAINERS_HOST_OVERRIDE: LOOPBACK,
     ...('certificates' in place
       ? { DOCKER_TLS_VERIFY: '1', DOCKER_CERT_PATH: place.certificates }

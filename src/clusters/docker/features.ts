@@ -4,7 +4,7 @@ import { LINKS_FEATURE } from './links-feature.ts';
 import { RESOURCE_FEATURE } from './resource-control.ts';
 import type { PodFeature } from './pod-feature.ts';
 
-/** Every feature of pods, in the order in which they are opened. */
+/** All pod features, in the order in which they are opened. */
 export const FEATURES: readonly PodFeature[] = [
   LINKS_FEATURE,
   DISKS_FEATURE,

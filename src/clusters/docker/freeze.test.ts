@@ -5,7 +5,7 @@ const BUSY = new Error('OCI runtime pause failed: unable to freeze: unknown');
 
 const pausing = () => vi.fn<() => Promise<void>>();
 
-test('a container that the kernel was too busy to freeze is frozen all the same', async () => {
+test('pausing a container is retried when the kernel is too busy to freeze it', async () => {
   const pause = pausing()
     .mockRejectedValueOnce(BUSY)
     .mockRejectedValueOnce(BUSY)
@@ -14,7 +14,7 @@ test('a container that the kernel was too busy to freeze is frozen all the same'
   expect(pause).toHaveBeenCalledTimes(3);
 });
 
-test('what will not do is told: at once where asking again does not help', async () => {
+test('pausing a container throws other errors immediately, and busy errors after the last retry', async () => {
   const gone = new Error('no such container');
   const pause = pausing().mockRejectedValue(gone);
   await expect(freeze({ pause })).rejects.toBe(gone);

@@ -3,10 +3,8 @@ import type Dockerode from 'dockerode';
 const ATTEMPTS_MAX = 10;
 
 /**
- * Freezes all processes of a container. Where cgroups are of version 1 the kernel may not get to it while
- * they make new ones and the machine is busy: the engine gives up, lets them all go on, and can be asked again.
- *
- * @throws what the engine says in the end
+ * Pauses all processes of a container, with retries. With cgroup v1, freezing can fail on a busy
+ * machine while the processes fork; the engine then resumes them all.
  */
 export async function freeze(container: Pick<Dockerode.Container, 'pause'>): Promise<void> {
   for (let attempt = 1; ; attempt++) {

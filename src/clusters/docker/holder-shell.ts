@@ -2,30 +2,29 @@ import { PassThrough } from 'node:stream';
 import type Dockerode from 'dockerode';
 import { withTimeLimit } from '../local/time-limit.ts';
 
-/** Most scripts take milliseconds; on a machine that does much else they may take a thousand times that. */
+/** Most scripts take milliseconds, but can be a thousand times slower on a busy machine. */
 const ANSWER_LIMIT_MS = 60_000;
 
-/** A script in a pod failed. */
 export class ScriptFailure extends Error {
   override readonly name = 'ScriptFailure';
   readonly code: number;
 
   constructor(code: number, output: string) {
-    super(`${output.trim() === '' ? 'no word' : output.trim().slice(0, 400)} (exit ${code})`);
+    super(`${output.trim() === '' ? 'no output' : output.trim().slice(0, 400)} (exit ${code})`);
     this.code = code;
   }
 }
 
 /**
- * The shell that a holder container runs, with its standard input and output in our hands: one round trip
- * takes two milliseconds, where an `exec` of the engine takes fifty. When this process is gone, whatever
- * ended it, the shell reads the end of its input, and the container ends with it.
+ * The shell of a pause container, driven through its stdin and stdout. A round trip takes 2 ms,
+ * compared with 50 ms for `docker exec`. When this process dies, stdin closes and the container
+ * exits.
  */
 export class HolderShell {
   readonly #stream: NodeJS.ReadWriteStream;
   #output = '';
   #ended: Error | undefined;
-  /** One script at a time: the last one, settled or not. */
+  /** The most recently queued script. Scripts run one at a time. */
   #turn: Promise<unknown> = Promise.resolve();
   #onOutput: () => void = () => {};
   #count = 0;
@@ -39,7 +38,7 @@ export class HolderShell {
     });
     docker.modem.demuxStream(stream, out, out);
     const end = (error?: Error): void => {
-      this.#ended ??= error ?? new Error('the shell of the pod has ended');
+      this.#ended ??= error ?? new Error("the pod's shell exited");
       this.#onOutput();
     };
     stream.on('error', end);
@@ -47,7 +46,7 @@ export class HolderShell {
     stream.on('close', () => end());
   }
 
-  /** @param container - created with an open standard input, and not yet started */
+  /** @param container - a container with an open stdin that has not been started yet */
   static async attach(docker: Dockerode, container: Dockerode.Container): Promise<HolderShell> {
     const stream = await container.attach({
       stream: true,
@@ -60,11 +59,10 @@ export class HolderShell {
   }
 
   /**
-   * Runs a script of `sh`, after those that were asked for before.
+   * Queues a `sh` script and returns its combined stdout and stderr.
    *
-   * @param limitMs - what it may take, from when its turn has come
-   * @returns what it wrote, errors included
-   * @throws ScriptFailure when it does not end with 0
+   * @param limitMs - the timeout, excluding time in the queue
+   * @throws ScriptFailure when the exit code is not 0
    */
   run(script: string, limitMs: number = ANSWER_LIMIT_MS): Promise<string> {
     const turn = this.#turn.then(() => this.#run(script, limitMs));
@@ -73,7 +71,7 @@ export class HolderShell {
   }
 
   async #run(script: string, limitMs: number): Promise<string> {
-    // Its own word at the end of each answer: what a script writes cannot be taken for it.
+    // A random marker ends each response, so script output cannot be mistaken for the end.
     const mark = `gong-${++this.#count}-${Math.random().toString(36).slice(2)}`;
     const done = new RegExp(`^([^]*)${mark} (\\d+)\\n`);
     const answer = Promise.withResolvers<RegExpExecArray>();
@@ -87,7 +85,7 @@ export class HolderShell {
     const [all, output = '', code] = await withTimeLimit(
       answer.promise,
       limitMs,
-      'the shell of the pod did not answer',
+      "the pod's shell did not respond",
     );
     this.#output = this.#output.slice(all.length);
     if (code !== '0') throw new ScriptFailure(Number(code), output);

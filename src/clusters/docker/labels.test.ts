@@ -4,12 +4,12 @@ import { expect, test } from 'vitest';
 import { identify } from '../local/proc.ts';
 import { isOwnerAlive, LABEL, labelsOf, runIdOf } from './labels.ts';
 
-test('what this process made belongs to a process that lives', () => {
+test('resources labelled by the current process have a live owner', () => {
   expect(isOwnerAlive(labelsOf('r1'))).toBe(true);
   expect(labelsOf('r1')).toMatchObject({ gong: '1', 'gong.run': 'r1' });
 });
 
-test('a process that is gone, or another one with its pid, owns nothing', async () => {
+test('the owner of labelled resources is dead after its process exits', async () => {
   const child = spawn(process.execPath, ['--eval', 'setInterval(() => {}, 1000)']);
   await once(child, 'spawn');
   const { pid, startTicks } = identify(child.pid ?? 0);
@@ -24,18 +24,18 @@ test('a process that is gone, or another one with its pid, owns nothing', async 
   expect(isOwnerAlive(labels)).toBe(false);
 });
 
-test.runIf(process.platform === 'linux')('a pid that was given again is another process', () => {
+test.runIf(process.platform === 'linux')('a reused pid with a different start time is not the owner of labelled resources', () => {
   expect(isOwnerAlive({ ...labelsOf('r1'), [LABEL.pidStart]: '1' })).toBe(false);
 });
 
-test('a pid of another machine says nothing here', () => {
+test("the owner's state is unknown for labels from another machine", () => {
   expect(isOwnerAlive({ ...labelsOf('r1'), [LABEL.home]: 'elsewhere' })).toBeUndefined();
   expect(isOwnerAlive({})).toBeUndefined();
 });
 
-test('a run has a name that an engine takes, whatever its seed, and no two processes the same', () => {
+test('a run id is a valid Docker name for any seed and differs between processes', () => {
   for (const seed of ['7', 'a b/c', 'ü'.repeat(300), '']) {
-    // What Docker accepts; shorter than a host name, with what is added to it.
+    // The id must be a valid Docker name and leave room for suffixes within a host name.
     expect(runIdOf(seed)).toMatch(/^[a-zA-Z0-9][a-zA-Z0-9_.-]{1,60}$/);
   }
   expect(runIdOf('7', 1)).not.toBe(runIdOf('7', 2));

@@ -3,33 +3,31 @@ import { readFileSync, readlinkSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { identify, isAlive } from '../local/proc.ts';
 
-/** Whatever Gong makes in an engine carries these, so that it can be found, and removed by whoever is left. */
+/** The labels on every Docker resource that Gong creates, so that any process can clean them up. */
 export const LABEL = {
-  /** `1`. */
+  /** The value is always `1`. */
   ours: 'gong',
-  /** The run: one life of one cluster. */
+  /** The id of the run that owns the resource. */
   run: 'gong.run',
-  /** Of a reaper's container: the run that it waits to remove. */
+  /** On a reaper container, the id of the run that the reaper cleans up. */
   reaper: 'gong.reaper',
-  /** The process that owns it, and when that started, in clock ticks since boot. */
+  /** The owning process and its start time, in clock ticks since boot. */
   pid: 'gong.pid',
   pidStart: 'gong.pid-start',
-  /** Where that pid means something: see `homeOfPids`. */
+  /** Identifies the machine, boot and PID namespace in which the pid is valid. */
   home: 'gong.home',
 } as const;
 
 /**
- * Names a run in every engine. One may serve several machines and containers: in each of them the pid, and
- * the seed, may be the same.
- *
- * @param pid - of the process that owns it, on this machine
+ * Returns a run id that is unique within an engine, even if several machines or containers share
+ * the engine and use the same pid and seed.
  */
 export function runIdOf(seed: string, pid: number = process.pid): string {
   const word = seed.replaceAll(/[^A-Za-z0-9]+/g, '-').slice(0, 32);
   return `gong-${word}-${pid}-${homeOfPids().slice(0, 6)}`;
 }
 
-/** The labels of everything that this process makes for a run. */
+/** Returns the labels for all Docker resources that this process creates for a run. */
 export function labelsOf(runId: string): Record<string, string> {
   const { pid, startTicks } = identify(process.pid);
   return {
@@ -42,8 +40,8 @@ export function labelsOf(runId: string): Record<string, string> {
 }
 
 /**
- * Whether the process that a thing belongs to still runs; undefined when that cannot be told from here:
- * it ran on another machine, in another container, or before the last boot.
+ * Returns whether the process that owns a resource is running. Returns undefined if the process ran
+ * on another machine, in another container, or before the last boot.
  */
 export function isOwnerAlive(labels: Readonly<Record<string, string>>): boolean | undefined {
   const pid = Number(labels[LABEL.pid]);
@@ -53,14 +51,14 @@ export function isOwnerAlive(labels: Readonly<Record<string, string>>): boolean 
   return isAlive({ pid, startTicks: start === '' ? undefined : start });
 }
 
-/** One engine may serve several machines and containers, each with pids of its own. */
+/** Hashes the host name, boot id and PID namespace, which together make a pid unique. */
 function homeOfPids(): string {
   const parts = [hostname()];
   try {
     parts.push(readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim());
     parts.push(readlinkSync('/proc/self/ns/pid'));
   } catch {
-    // No Linux: the name of the machine has to do.
+    // Outside Linux, only the host name is available.
   }
   return createHash('sha256').update(parts.join('\n')).digest('hex').slice(0, 16);
 }

@@ -24,48 +24,46 @@ import { startReaper } from './reaper/index.ts';
 import { removeRun } from './removal.ts';
 
 export interface DockerClusterOptions {
-  /** How a node of the target runs in a container. */
   readonly container: ContainerLaunch;
-  /** How many; they are called n1 … nN. */
+  /** The number of nodes, which are named n1 … nN. */
   readonly nodes: number;
-  /** How many more run from the start and belong to nobody until they are added; by default none. */
+  /** The number of extra nodes that run but are not initial members. The default is 0. */
   readonly spares?: number | undefined;
-  /** Gets `<node>.log`, appended to. Created when absent. */
+  /** The directory in which output is appended to `<node>.log`. It is created if missing. */
   readonly logDir: string;
-  /** Gets `<node>.tar` at the end, what each node has stored; by default nothing is kept. */
+  /** If set, each node's data is saved here as `<node>.tar` at shutdown. */
   readonly archiveDir?: string | undefined;
   readonly settings: Readonly<Record<string, string>>;
-  /** Names it among the clusters of this engine, too: letters, digits, `-`. */
+  /** Also the prefix of Docker resource names, so only letters, digits and `-` are allowed. */
   readonly clusterId: string;
-  /** What the run will ask of it: nothing else is made ready. */
+  /** The capabilities that the run needs. No others are set up. */
   readonly uses: ReadonlySet<Capability>;
-  /** The clients' port of node N is this one + N, on 127.0.0.1. Without it free ones are found. */
+  /** Node N gets client port `basePort + N` on 127.0.0.1. By default, free ports are chosen. */
   readonly basePort?: number | undefined;
-  /** Gives up the launch (what was started is removed); without effect once it is done. */
+  /** Aborts the launch and removes what it created. It has no effect after the launch. */
   readonly signal?: AbortSignal | undefined;
-  /** Told what the containers are made of, before there are any. */
+  /** Called with the images before any container is created. */
   readonly onImages?: ((images: readonly Image[]) => Promise<void>) | undefined;
-  /** Told what takes time, one line each: images that are not there yet. */
+  /** Called with a progress line for each image that must be built or fetched. */
   readonly say?: ((line: string) => void) | undefined;
 }
 
-/** Somebody else may take a port between our looking and the engine's listening; then we look again. */
+/** Another process may take a free port before the engine binds it, so the launch is retried. */
 const ATTEMPTS_MAX = 3;
 
 /**
- * Brings up a cluster in containers, one pod for each node. Resolves when every node's process runs;
- * whether the nodes serve is for the target's probe to say. Disposal removes all that it made.
+ * Starts a cluster with one pod per node. Resolves when all node processes run, which may be before
+ * they serve. Disposal removes all Docker resources of the cluster.
  *
- * @throws UserError (`infrastructure`) when there is no engine, or it cannot do what is needed;
- *   GONG-E032 (`usage`) when `basePort` is out of range
- * @throws the signal's reason
+ * @throws UserError (`infrastructure`) when there is no suitable engine; GONG-E032 (`usage`) when
+ *   `basePort` is out of range; or the signal's abort reason
  */
 export async function launchDockerCluster(options: DockerClusterOptions): Promise<Cluster> {
   assert(options.nodes > 0, 'a cluster has at least one node');
   options.signal?.throwIfAborted();
   const engine = await connectEngine();
   requireNear(engine);
-  // One after the other: they have much in common, which is fetched once.
+  // Prepare the images sequentially, so that shared packages are downloaded only once.
   const { signal, say: onProgress } = options;
   const images: Image[] = [];
   for (const name of ['reaper', 'tools', imageOf(options)]) {
@@ -91,9 +89,9 @@ async function launch(engine: Engine, options: DockerClusterOptions): Promise<Cl
   const labels = labelsOf(clusterId);
   await using opening = new AsyncDisposableStack();
   const ports = opening.use(await claimHostPorts(nodes, options.basePort));
-  // Whatever ends this process, and whatever is left by others that were killed.
+  // The reaper cleans up if this process dies, and removes leftovers of killed runs.
   opening.use(await startReaper(engine, clusterId));
-  // Everything that carries the labels, whatever came of its making.
+  // Remove every resource with the run's labels, even if its creation failed halfway.
   opening.defer(() => removeRun(engine, clusterId));
   const network = await createNetwork(engine, { name: clusterId, labels });
   if (engine.inside !== undefined) opening.use(await network.join(engine.inside.id));
@@ -115,7 +113,7 @@ async function launch(engine: Engine, options: DockerClusterOptions): Promise<Cl
   signal?.throwIfAborted();
   const pods = new Pods(nodes);
   if (archiveDir !== undefined) {
-    // What cannot be kept must not cost the result.
+    // A failure to archive the data must not fail the run.
     opening.defer(() => archiveData(pods, archiveDir).catch(() => {}));
   }
   opening.defer(() => pods.stopAll());
@@ -132,7 +130,7 @@ async function launch(engine: Engine, options: DockerClusterOptions): Promise<Cl
   const cluster: Cluster = {
     nodes,
     spares: nodes.slice(options.nodes),
-    url: (node) => defined(urls.get(node), `there is no node ${node}`),
+    url: (node) => defined(urls.get(node), `unknown node ${node}`),
     processes: pods.processes,
     onUnexpectedExit: (listener) => pods.onUnexpectedExit(listener),
     [Symbol.asyncDispose]: () => (disposal ??= owned.disposeAsync()),
@@ -152,7 +150,7 @@ interface Start {
 async function createPods(start: Start): Promise<void> {
   const { options, site, network, ports, pods, features } = start;
   const { engine, labels, nodes } = site;
-  // Before anything starts: a setting that the target refuses is a usage error.
+  // Build the commands first, so that an invalid setting fails before any container starts.
   const specs = nodes.map((_, i) => specOf(start, i));
   const [tools, image] = await Promise.all([site.image('tools'), site.image(imageOf(options))]);
   mkdirSync(options.logDir, { recursive: true });
@@ -165,7 +163,7 @@ async function createPods(start: Start): Promise<void> {
         labels,
         network: network.name,
         address: network.addressOf(i),
-        // Of no use to who runs in a container itself, where nobody knows which ones the engine's machine has free.
+        // Inside a container, host ports are unreachable and Gong cannot know which are free.
         hostPort:
           engine.inside === undefined || options.basePort !== undefined
             ? ports.of(node)
@@ -173,7 +171,7 @@ async function createPods(start: Start): Promise<void> {
         images: { tools, node: image },
         volume: site.volumeOf(node),
         shared: features.flatMap(({ shared = [] }) => shared),
-        spec: defined(specs[i], 'one for each node'),
+        spec: defined(specs[i], 'each node has a launch spec'),
         switchesUser: options.container.switchesUser === true,
         logFile: join(options.logDir, `${node}.log`),
         adapt: async (creation) => {
@@ -195,7 +193,7 @@ function imageOf({ container: { image }, settings }: DockerClusterOptions): stri
 }
 
 function specOf({ options, site: { nodes }, network }: Start, index: number): LaunchSpec {
-  const node = defined(nodes[index], 'one of them');
+  const node = defined(nodes[index], 'the node index is in range');
   return options.container.launch({
     node,
     clusterId: options.clusterId,
@@ -211,15 +209,15 @@ function specOf({ options, site: { nodes }, network }: Start, index: number): La
   });
 }
 
-/** GONG-E212: its ports are published on its own 127.0.0.1, and nowhere else. */
+/** Rejects a remote engine (GONG-E212), because ports are published only on its 127.0.0.1. */
 function requireNear({ host, inside }: Engine): void {
   if (host === LOOPBACK || inside !== undefined) return;
   throw new UserError({
     kind: 'infrastructure',
     code: 'GONG-E212',
     what: `the Docker engine runs on another machine (${host})`,
-    why: 'nodes are reached at the 127.0.0.1 of the machine that runs them: nobody else is to',
-    fix: 'run gong there, or unset DOCKER_HOST to use the engine of this machine',
+    why: 'node ports are published only on 127.0.0.1 of the Docker host',
+    fix: 'run gong on that machine, or unset DOCKER_HOST to use the local engine',
   });
 }
 
@@ -228,18 +226,18 @@ function isPortTaken(error: unknown): boolean {
   return /port is already allocated|address already in use|ports are not available/i.test(text);
 }
 
-/** What the engine says has no code and no next step. */
+/** Wraps a Docker API error in a UserError with a code and a suggested fix. */
 function explained(error: unknown): unknown {
   const cause = firstError(error);
   if (!(cause instanceof Error) || !('statusCode' in cause)) return error;
   return new UserError({
     kind: 'infrastructure',
     code: 'GONG-E213',
-    what: 'the Docker engine did not bring up the cluster',
+    what: 'the Docker engine could not start the cluster',
     why: onOneLine(cause.message),
     fix: isPortTaken(cause)
-      ? 'pass another --base-port, or leave it out: then free ports are found'
-      : 'see the log of the engine (journalctl -u docker), and run again',
+      ? 'pass another --base-port, or omit it to use free ports'
+      : 'check the Docker log (journalctl -u docker) and run again',
     cause: error,
   });
 }

@@ -1,7 +1,7 @@
 /**
- * The agent of a pod, a program that runs in a container of its own in the pod's network: the node's
- * connections to others run through its proxies, so that they can be held, delayed and reset. It ends with
- * its standard input, and so with the harness. Arguments: the pod's address.
+ * The agent that runs in its own container in a pod's network namespace. It proxies the node's
+ * outgoing connections, so that they can be held, delayed and reset. It exits when the harness
+ * closes its stdin. Its argument is the pod's address.
  */
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
@@ -15,7 +15,7 @@ import {
   type ToAgent,
 } from './agent-protocol.ts';
 
-/** One attempt to connect: the kernel itself sends again after a second. */
+/** Timeout for one connection attempt. The kernel would retransmit only after a second. */
 const ATTEMPT_MS = 250;
 
 const links = new LinkTable();
@@ -52,12 +52,12 @@ function connects(host: string, limitMs: number): Promise<boolean> {
     const socket = connect({ host, port: PROBE_PORT });
     const end = (isConnected: boolean): void => {
       clearTimeout(timer);
-      // One that is on its way would be reset when it has arrived, and not before.
+      // Resetting a socket that is still connecting would wait until it has connected.
       if (isConnected) socket.resetAndDestroy();
       else socket.destroy();
       resolve(isConnected);
     };
-    // After the sockets have been looked at once more: a busy machine may have kept this program waiting.
+    // Poll the sockets once more first, because a busy machine may have delayed this process.
     const timer = setTimeout(() => setImmediate(() => end(false)), limitMs);
     socket.on('connect', () => end(true));
     socket.on('error', () => end(false));
@@ -72,7 +72,7 @@ probes.listen(PROBE_PORT, process.argv[2]);
 await once(probes, 'listening');
 const input = createInterface({ input: process.stdin });
 input.on('line', (line) => {
-  // The other end is Gong's own, of the same version: its messages are what their types say.
+  // The sender is the same version of Gong, so its messages need no validation.
   void answer(JSON.parse(line) as ToAgent);
 });
 input.on('close', () => process.exit(0));

@@ -6,7 +6,7 @@ import type { PodFeature, PodSite } from './pod-feature.ts';
 import { PodLinks } from './pod-links.ts';
 import type { Pods } from './pods.ts';
 
-/** Links between pods: cut, slowed, reset. Without it nodes talk to each other directly. */
+/** Network faults between pods. Without this feature, nodes connect to each other directly. */
 export const LINKS_FEATURE: PodFeature = {
   capabilities: ['links', 'loss', 'bandwidth'],
   async open(site) {
@@ -17,7 +17,7 @@ export const LINKS_FEATURE: PodFeature = {
         const iptables = await findIptables(pods);
         return { links: (await PodLinks.open({ pods, agents, iptables })).control };
       },
-      // Agents and rules end with their pods.
+      // Agents and firewall rules are removed with their pods.
       [Symbol.asyncDispose]: async () => {},
     };
   },
@@ -34,7 +34,7 @@ async function startAgents(
   return new Map(await allEnded(started));
 }
 
-/** What a pod needs of its kernel, in the words of each of the two programs. */
+/** Trial rules that use every iptables feature that pods need from the kernel. */
 const TRIAL = [
   '*nat',
   '-A OUTPUT -p tcp --dport 1 -m owner ! --uid-owner 1 -j REDIRECT --to-ports 1',
@@ -48,9 +48,9 @@ const TRIAL = [
 ].join('\n');
 
 /**
- * Kernels have one of two interfaces for filters, or both.
+ * Returns the iptables variant (nft or legacy) that the Docker host's kernel supports.
  *
- * @throws UserError (`infrastructure`, GONG-E214) when the engine's kernel has neither
+ * @throws UserError (`infrastructure`, GONG-E214) when the kernel supports neither
  */
 async function findIptables(pods: Pods): Promise<string> {
   const [node] = pods.nodes;
@@ -68,8 +68,8 @@ async function findIptables(pods: Pods): Promise<string> {
   throw new UserError({
     kind: 'infrastructure',
     code: 'GONG-E214',
-    what: 'the kernel of this Docker engine lets no pod filter its own packets',
+    what: "the Docker host's kernel does not support packet filtering in containers",
     why: failures.join('; '),
-    fix: 'leave what concerns links out of --nemesis (see gong nemeses), or use --cluster local',
+    fix: 'remove network faults from --nemesis (see gong nemeses), or use --cluster local',
   });
 }

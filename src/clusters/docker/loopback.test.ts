@@ -12,14 +12,14 @@ test.each([
   ['127.1.2.3', true],
   ['::1', true],
   ['[::1]', true],
-  // Addresses for documentation (RFC 5737, RFC 3849): nobody has them, and nobody is asked.
+  // These addresses are reserved for documentation (RFC 5737, RFC 3849) and are not contacted.
   ['192.0.2.1', false],
   ['[2001:db8::1]', false],
-])('%s is this machine: %s', async (host, isHere) => {
+])('isThisMachine(%s) returns %s', async (host, isHere) => {
   expect(await isThisMachine(host)).toBe(isHere);
 });
 
-/** An engine made up for this test: it says that it published the reaper's port at `hostIp`. */
+/** Creates a fake engine that reports the reaper's port as published on `hostIp`. */
 function madeUpEngine(hostIp: string, port: number) {
   const created: Dockerode.ContainerCreateOptions[] = [];
   const isRemoved = Promise.withResolvers<true>();
@@ -42,9 +42,9 @@ function madeUpEngine(hostIp: string, port: number) {
   return { created, isRemoved: isRemoved.promise, engine };
 }
 
-// It holds the engine's socket and removes what it is told. Seen at c8fea27: on all interfaces.
+// The reaper has access to the Docker socket, so its port must never be exposed.
 test.each(['127.0.0.1', 'localhost', '[::1]', '192.0.2.1'])(
-  "the reaper's port is on loopback with an engine at %s",
+  "the reaper's port is published on loopback when the engine is at %s",
   async (host) => {
     const reaper = createServer((socket) => socket.on('data', () => socket.write('ACK\n')));
     await once(reaper.listen(0, '127.0.0.1'), 'listening');
@@ -62,12 +62,12 @@ test.each(['127.0.0.1', 'localhost', '[::1]', '192.0.2.1'])(
 );
 
 test.each(['0.0.0.0', '', '::'])(
-  'an engine that opens it on %j all the same is refused, and the reaper removed',
+  'the reaper is removed and the launch fails if the engine publishes its port on %j',
   async (hostIp) => {
     const { engine, isRemoved } = madeUpEngine(hostIp, 1);
     await expect(startReaper(engine as never, 'gong-test')).rejects.toMatchObject({
       code: 'GONG-E207',
-      why: expect.stringContaining('was asked for a port on 127.0.0.1') as string,
+      why: expect.stringContaining('instead of 127.0.0.1') as string,
     });
     expect(await isRemoved).toBe(true);
   },

@@ -3,35 +3,33 @@ import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import type Dockerode from 'dockerode';
 
-/** Where ports are published, those of Gong's own helpers too: nobody but this machine is to reach them. */
+/** All ports are published on this address, so that other machines cannot reach them. */
 export const LOOPBACK = '127.0.0.1';
 
-/** @param hostPort - by default the engine finds a free one */
+/** @param hostPort - by default, the engine chooses a free port */
 export function onLoopback(hostPort?: number): Dockerode.PortBinding[] {
   return [{ HostIp: LOOPBACK, HostPort: hostPort === undefined ? '' : String(hostPort) }];
 }
 
 /**
- * The port of this machine that leads to one of a container's.
+ * Returns the host port that the engine actually bound for a container port such as `8080/tcp`.
  *
- * @param port - `8080/tcp`
- * @throws when the engine has published it for others as well, or not at all: what it says it bound counts,
- *   not what it was asked for
+ * @throws when the port is not published, or is published on a non-loopback address
  */
 export async function publishedPort(container: Dockerode.Container, port: string): Promise<number> {
   const { NetworkSettings } = await container.inspect();
   const bound = NetworkSettings.Ports[port] ?? [];
   const [first] = bound;
-  if (first === undefined) throw new Error(`the engine has not published its port ${port}`);
+  if (first === undefined) throw new Error(`Docker did not publish port ${port}`);
   const open = bound.find(({ HostIp }) => !isLoopback(HostIp));
   if (open !== undefined) {
     const where = `${open.HostIp === '' ? 'all addresses' : open.HostIp}:${open.HostPort}`;
-    throw new Error(`the engine was asked for a port on ${LOOPBACK} and opened one on ${where}`);
+    throw new Error(`Docker published a port on ${where} instead of ${LOOPBACK}`);
   }
   return Number(first.HostPort);
 }
 
-/** Whether a host is this machine, however it is spelled: `localhost`, `[::1]`, an address or a name of its own. */
+/** Returns whether a host name or address, such as `localhost` or `[::1]`, is this machine. */
 export async function isThisMachine(host: string): Promise<boolean> {
   const name = host.replace(/^\[(.*)\]$/, '$1').toLowerCase();
   if (/^(?:.+\.)?localhost\.?$/.test(name)) return true;

@@ -4,23 +4,24 @@ import { UserError } from '../../lib/user-error.ts';
 import type { Engine } from './engine.ts';
 import { addressIn, formatSubnet, freeSubnets, parseSubnet, routesOfHost } from './subnets.ts';
 
-/** The network of one cluster. */
 export interface PodNetwork extends AsyncDisposable {
   readonly name: string;
-  /** The address of the pod with this number, from 0. */
+  /** Returns the IP address of the pod with this zero-based index. */
   addressOf(pod: number): string;
-  /** Lets a container that is there already reach the pods, until disposal. */
+  /** Connects an existing container to the network until the result is disposed. */
   join(containerId: string): Promise<AsyncDisposable>;
 }
 
 const GUEST = 2;
-/** Before them come the network, its gateway and a guest; the rest is room for whoever looks at addresses. */
+/**
+ * Lower addresses are for the gateway and a guest container. Pod nN gets 10 + N for readability.
+ */
 const FIRST_POD = 11;
-/** The engine knows of networks that cannot be seen from here; so many refusals are no accident. */
+/** The engine may reject subnets that look free from here, but not this many by chance. */
 const ATTEMPTS_MAX = 16;
 
 /**
- * Makes a network whose addresses nobody else has: no other network of the engine, no route of the host.
+ * Creates a network whose subnet overlaps no other Docker network and no host route.
  *
  * @throws UserError (`infrastructure`, GONG-E211)
  */
@@ -29,7 +30,7 @@ export async function createNetwork(
   { name, labels }: { readonly name: string; readonly labels: Record<string, string> },
 ): Promise<PodNetwork> {
   const taken = [...(await routesOfHost()), ...(await subnetsOf(docker))];
-  let lastError: unknown = new Error('every block of 198.18.0.0/15 is taken');
+  let lastError: unknown = new Error('all subnets of 198.18.0.0/15 are in use');
   for (const subnet of freeSubnets(taken, randomInt(2 ** 16)).slice(0, ATTEMPTS_MAX)) {
     try {
       const network = await docker.createNetwork({
@@ -63,9 +64,9 @@ export async function createNetwork(
   throw new UserError({
     kind: 'infrastructure',
     code: 'GONG-E211',
-    what: 'the engine made no network for the cluster',
+    what: 'Docker could not create a network for the cluster',
     why: lastError instanceof Error ? lastError.message : String(lastError),
-    fix: 'remove networks that nobody needs (`docker network ls`, `docker network prune`), and run again',
+    fix: 'remove unused networks (`docker network ls`, `docker network prune`) and run again',
     cause: lastError,
   });
 }
@@ -77,7 +78,7 @@ async function subnetsOf(docker: Dockerode) {
   );
 }
 
-/** Somebody else was faster, or has it where we could not see it. */
+/** Returns whether the engine rejected a subnet because it is already in use. */
 function isTaken(error: unknown): boolean {
   return error instanceof Error && /overlap|conflicts with/i.test(error.message);
 }

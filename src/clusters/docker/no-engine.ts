@@ -5,66 +5,61 @@ import { UserError } from '../../lib/user-error.ts';
 import type { Try } from './ping.ts';
 import { addressOf, nameOf } from './places.ts';
 
-/** Of Docker 20.10: nobody has tried an older one. */
+/** The API version of Docker 20.10. Older versions are untested. */
 const API_MIN = '1.41';
 
 export function isTooOld(apiVersion: string | undefined): boolean {
   return apiVersion !== undefined && isOlder(apiVersion, API_MIN);
 }
 
-/** Whether `1.9` is older than `1.41`. */
+/** Compares versions numerically, so `1.9` is older than `1.41`. */
 export function isOlder(version: string, than: string): boolean {
   return version.localeCompare(than, 'en', { numeric: true }) < 0;
 }
 
-/** GONG-E270. */
 export function tooOld(tries: readonly Try[]): UserError {
   const found = tries.map(({ place, apiVersion }) => `${apiVersion} at ${nameOf(place)}`);
   return new UserError({
     kind: 'infrastructure',
     code: 'GONG-E270',
     what: 'the Docker engine is too old',
-    why: `Gong needs version ${API_MIN} of its API (Docker 20.10) and found ${found.join(', ')}`,
+    why: `Gong requires API version ${API_MIN} (Docker 20.10) and found ${found.join(', ')}`,
     fix: 'install a newer Docker (docs.docker.com/engine/install); or use --cluster local',
   });
 }
 
-/** GONG-E203. */
 export function noAnswer(tries: readonly Try[], why: string, cause?: unknown): UserError {
   return new UserError({
     kind: 'infrastructure',
     code: 'GONG-E203',
-    what: `what listens at ${tries.map(({ place }) => nameOf(place)).join(', ')} does not answer as a Docker engine`,
+    what: `the server at ${tries.map(({ place }) => nameOf(place)).join(', ')} does not respond as ` + 'a Docker engine',
     why,
-    fix: 'see whether `docker version` shows a server: it may be starting; restart it if it does not',
+    fix: 'check that `docker version` shows a server; if not, wait for Docker to start or restart it',
     cause,
   });
 }
 
-/**
- * GONG-E209: `npm ci --omit=dev` in a clone leaves out what talks to engines. The published package has it
- * built in.
- */
+/** The published package bundles the client, but `npm ci --omit=dev` in a clone omits it. */
 export function noClient(cause: unknown): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E209',
-    what: 'this installation of Gong cannot talk to Docker',
-    why: 'the package testcontainers is not installed: a clone has it among its development dependencies',
-    fix: "run `npm ci` in Gong's folder, without --omit=dev; or use --cluster local",
+    what: 'this installation of Gong has no Docker client',
+    why: 'the testcontainers package, a development dependency, is not installed',
+    fix: "run `npm ci` without --omit=dev in Gong's directory; or use --cluster local",
     cause,
   });
 }
 
-/** Of tries that all failed: GONG-E200 to GONG-E203. */
+/** Returns the error (GONG-E200 to GONG-E203) that explains why all pings failed. */
 export function noEngine(tries: readonly Try[], env: NodeJS.ProcessEnv): UserError {
   const denied = tries.find(({ error }) => error === 'EACCES');
   if (denied !== undefined) {
     return new UserError({
       kind: 'infrastructure',
       code: 'GONG-E202',
-      what: `no permission to talk to the Docker engine at ${nameOf(denied.place)}`,
-      why: `${userInfo().username} may not open that socket`,
+      what: `permission denied for the Docker engine at ${nameOf(denied.place)}`,
+      why: `user ${userInfo().username} cannot open the socket`,
       fix: 'sudo usermod -aG docker "$USER", then log in again; or use --cluster local',
     });
   }
@@ -77,8 +72,8 @@ export function noEngine(tries: readonly Try[], env: NodeJS.ProcessEnv): UserErr
     return new UserError({
       kind: 'infrastructure',
       code: 'GONG-E201',
-      what: `no Docker engine runs at ${named}`,
-      why: `DOCKER_HOST names that place, and nothing answers${where} (${asked?.error ?? ''})`,
+      what: `no Docker engine is running at ${named}`,
+      why: `DOCKER_HOST is set to this address, but there is no response${where} (${asked?.error ?? ''})`,
       fix: 'unset DOCKER_HOST, or start the engine there; or use --cluster local',
     });
   }
@@ -88,25 +83,25 @@ export function noEngine(tries: readonly Try[], env: NodeJS.ProcessEnv): UserErr
     return new UserError({
       kind: 'infrastructure',
       code: 'GONG-E201',
-      what: 'no Docker engine runs',
-      why: `nothing listens at ${asked}`,
+      what: 'no Docker engine is running',
+      why: `nothing is listening at ${asked}`,
       fix: isLinux
         ? 'sudo systemctl start docker (or sudo dockerd &); or use --cluster local'
-        : 'start Docker Desktop (or what you have: `colima start`); or use --cluster local',
+        : 'start Docker Desktop or another engine (`colima start`); or use --cluster local',
     });
   }
   return new UserError({
     kind: 'infrastructure',
     code: 'GONG-E200',
     what: 'Docker is not installed',
-    why: `there is no ${isLinux ? 'dockerd' : 'docker'} in PATH, and nothing listens at ${asked}`,
+    why: `there is no ${isLinux ? 'dockerd' : 'docker'} in PATH, and nothing is listening at ${asked}`,
     fix: isLinux
       ? 'sudo apt-get install docker.io (or see docs.docker.com/engine/install); or use --cluster local'
       : 'install Docker Desktop (docs.docker.com/desktop); or use --cluster local',
   });
 }
 
-/** Elsewhere than on Linux the engine runs in a machine of its own, and only its client is to be seen. */
+/** Outside Linux the engine runs in a virtual machine, so only the client can be found. */
 function isInstalled(env: NodeJS.ProcessEnv): boolean {
   const program = process.platform === 'linux' ? 'dockerd' : 'docker';
   return [...(env['PATH'] ?? '').split(path.delimiter), '/usr/sbin', '/usr/local/bin'].some(

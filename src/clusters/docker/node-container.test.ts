@@ -9,7 +9,7 @@ import { Pods } from './pods.ts';
 
 const n1 = nodeId('n1');
 
-/** A container of an engine that is not there; it ends when it is told to. */
+/** Creates a node in a fake container whose exit the test controls. */
 function scene() {
   const directory = mkdtempSync(join(tmpdir(), 'gong-container-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
@@ -40,7 +40,7 @@ function scene() {
     isRunning = false;
     status = code;
   };
-  /** The engine says that it has ended. */
+  /** Makes the fake engine report the exit. */
   const tell = (): void => {
     output.end();
     exited.resolve({ StatusCode: status });
@@ -50,13 +50,13 @@ function scene() {
     ...parts,
     onExit: (exit: NodeExit) => exits.push(exit),
   } as unknown as NodeContainerParts);
-  return { node, exits, say: (text: string) => output.write(text), end, tell };
+  return { node, exits, writeLog: (text: string) => output.write(text), end, tell };
 }
 
-test('a node in a container that ends by itself is told with all that it said last', async () => {
-  const { node, exits, say, end, tell } = scene();
+test("an unexpected container exit is reported with the node's last log lines", async () => {
+  const { node, exits, writeLog, end, tell } = scene();
   await node.start();
-  say('ready\npanic: no such page\n');
+  writeLog('ready\npanic: no such page\n');
   end(2);
   tell();
   await expect.poll(() => exits).toHaveLength(1);
@@ -69,12 +69,12 @@ test('a node in a container that ends by itself is told with all that it said la
   expect(exits[1]).toMatchObject({ signal: 'SIGSEGV', lastLines: [] });
 });
 
-test('one that has ended a moment before it is asked to has crashed; one that was asked has not', async () => {
+test('a container exit just before a stop request is a crash, but an exit after it is not', async () => {
   const { node, exits, end, tell } = scene();
   await node.start();
   end(3);
   const stopped = node.stop(30_000);
-  // The engine is late to tell.
+  // The engine reports the exit late.
   setImmediate(tell);
   await stopped;
   expect(exits).toMatchObject([{ code: 3, isExpected: false }]);
@@ -83,7 +83,7 @@ test('one that has ended a moment before it is asked to has crashed; one that wa
   expect(exits[1]).toMatchObject({ code: 0, isExpected: true });
 });
 
-test('a crash in the last moment of a cluster is told; a container that was removed is none', async () => {
+test('a crash during cluster shutdown is reported, but a removed container is not', async () => {
   const pods = new Pods([n1]);
   const told: unknown[] = [];
   pods.onUnexpectedExit((exit) => told.push(exit));

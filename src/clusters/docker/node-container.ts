@@ -7,28 +7,27 @@ import { lastLines, lengthOf } from '../../lib/log-tail.ts';
 import { withTimeLimit } from '../local/time-limit.ts';
 import { freeze } from './freeze.ts';
 
-/** How long the engine may take to end a container after SIGKILL, on a machine that does much else. */
+/** Time limit for a container to exit after SIGKILL, generous enough for a busy machine. */
 const KILL_LIMIT_MS = 60_000;
-/** What is still in the engine's hands of a dead node's output. */
+/** Time limit for the engine to deliver the remaining output of an exited node. */
 const LOG_LIMIT_MS = 2_000;
 
-/** How a node's process ended. */
 export interface NodeExit {
   readonly node: NodeId;
   readonly code: number | null;
   readonly signal: string | null;
-  /** True when a `kill` or a `stop` asked for it. */
+  /** True when `kill` or `stop` caused the exit. */
   readonly isExpected: boolean;
-  /** Of one that nobody asked for: what the node said last. */
+  /** The node's last log lines, if the exit was unexpected. */
   readonly lastLines: readonly string[];
 }
 
-/** One life of the process: from a start to its end. */
+/** One incarnation of the node's process, from start to exit. */
 interface Life {
   readonly pid: number;
-  /** Resolves when the process is gone, to whether it is known to have ended without SIGKILL. */
+  /** Resolves on exit, to true if the process is known to have exited without SIGKILL. */
   readonly gone: Promise<boolean>;
-  /** What was asked for: `kill` ends by SIGKILL and nothing else, `stop` may end anyhow. */
+  /** The requested termination. After `kill` only SIGKILL is expected; after `stop`, any exit. */
   asked: 'nothing' | 'kill' | 'stop';
   isPaused: boolean;
 }
@@ -36,16 +35,16 @@ interface Life {
 export interface NodeContainerParts {
   readonly node: NodeId;
   readonly docker: Dockerode;
-  /** Created, with an open standard input that closes with its first reader. */
+  /** A created container whose stdin closes when the first attached client disconnects. */
   readonly container: Dockerode.Container;
-  /** Its output is appended to it. */
+  /** The file to which the container's output is appended. */
   readonly logFile: string;
   readonly onExit: (exit: NodeExit) => void;
 }
 
 /**
- * The container in which a node runs, and nothing else. Its standard input is in our hands: a node that
- * is launched to end with it ends when this process does. Whoever calls sees to the order of the calls.
+ * The container that runs a node's process. This process holds its stdin, so a node that watches
+ * stdin exits when the harness dies. The caller must serialize calls.
  */
 export class NodeContainer {
   readonly #parts: NodeContainerParts;
@@ -55,15 +54,15 @@ export class NodeContainer {
     this.#parts = parts;
   }
 
-  /** As the engine's machine knows it; inside of the container it has another one. */
+  /** The pid on the Docker host, which differs from the pid inside the container. */
   get pid(): number | undefined {
     return this.#life?.pid;
   }
 
-  /** Resolves when the process runs; its data are those of its last life. */
+  /** Resolves when the process is running. The data of the previous incarnation is retained. */
   async start(): Promise<void> {
     const { node, container, logFile } = this.#parts;
-    assert(this.#life === undefined, `${node} runs already`);
+    assert(this.#life === undefined, `${node} is already running`);
     const saidBefore = lengthOf(logFile);
     const log = await this.#openLog();
     await container.start();
@@ -75,33 +74,33 @@ export class NodeContainer {
       this.#life = undefined;
       const signal = status === undefined ? null : signalOf(status);
       const code = signal === null ? (status ?? null) : null;
-      // A node that crashed just before it was killed has crashed: nobody asked for that.
+      // A node that crashed just before it was killed still counts as crashed.
       const isExpected = life.asked === 'stop' || (life.asked === 'kill' && signal === 'SIGKILL');
       exited.resolve(status !== undefined && signal !== 'SIGKILL');
       const said = isExpected ? [] : lastLines(logFile, saidBefore);
       this.#parts.onExit({ node, code, signal, isExpected, lastLines: said });
     };
-    // It has ended already, or will: the engine answers then.
+    // The engine responds when the container exits, or immediately if it already has.
     const ended: Promise<{ readonly StatusCode: number }> = container.wait();
     void ended.then(
       async ({ StatusCode }) => {
-        await withTimeLimit(log.ended, LOG_LIMIT_MS, 'the log did not end').catch(() => {});
+        await withTimeLimit(log.ended, LOG_LIMIT_MS, 'the log stream did not close').catch(() => {});
         end(StatusCode);
       },
-      // The engine is gone, or the container was removed by others: nobody saw how the node ended.
+      // The engine stopped or the container was removed, so the exit status is unknown.
       () => end(undefined),
     );
   }
 
-  /** SIGKILL, also to one that is paused; resolves when the process is gone, at once when it is down. */
+  /** Sends SIGKILL, even to a paused node, and resolves when the process has exited. */
   async kill(): Promise<void> {
     await this.#end('kill', 'SIGKILL', KILL_LIMIT_MS);
   }
 
   /**
-   * SIGTERM, and SIGKILL when it still runs after `graceMs`, or is paused and could not act on it.
+   * Sends SIGTERM, then SIGKILL after `graceMs`. A paused node gets SIGKILL immediately.
    *
-   * @returns whether it ended by itself
+   * @returns whether the node exited gracefully
    */
   async stop(graceMs: number): Promise<boolean> {
     const life = this.#life;
@@ -111,14 +110,14 @@ export class NodeContainer {
         await this.#end('stop', 'SIGTERM', graceMs);
         return await life.gone;
       } catch {
-        // It does not listen; or it has ended, and the engine is late to tell.
+        // The node ignored SIGTERM, or the engine has not reported its exit yet.
       }
     }
     await this.#end('stop', 'SIGKILL', KILL_LIMIT_MS);
     return life.gone;
   }
 
-  /** Freezes all of its processes. @throws when the node is down */
+  /** Freezes all processes of the node. @throws when the node is down */
   async pause(): Promise<void> {
     const life = this.#life;
     if (life === undefined) throw new Error(`${this.#parts.node} is down`);
@@ -127,7 +126,7 @@ export class NodeContainer {
     life.isPaused = true;
   }
 
-  /** Does nothing to one that runs or is down. */
+  /** Has no effect unless the node is paused. */
   async resume(): Promise<void> {
     const life = this.#life;
     if (life?.isPaused !== true) return;
@@ -144,14 +143,16 @@ export class NodeContainer {
     try {
       await container.kill({ signal });
     } catch (error) {
-      // It has just ended: then `gone` comes, and nobody asked for that.
+      // The process exited before the signal arrived, so the exit is unexpected.
       if (!isNotRunning(error)) throw error;
       life.asked = askedBefore;
     }
-    await withTimeLimit(life.gone, limitMs, `${node} did not end after ${signal}`);
+    await withTimeLimit(life.gone, limitMs, `${node} did not exit after ${signal}`);
   }
 
-  /** To be called before the start, so that no output is missed. `ended` resolves when there is no more. */
+  /**
+   * Call this before starting, so that no output is lost. `ended` resolves when the output ends.
+   */
   async #openLog(): Promise<{ readonly ended: Promise<void> }> {
     const { docker, container, logFile } = this.#parts;
     const stream = await container.attach({
@@ -162,16 +163,16 @@ export class NodeContainer {
       hijack: true,
     });
     const file = createWriteStream(logFile, { flags: 'a' });
-    // A log that cannot be written is no reason to end a node; the run's own files tell of a full disk.
+    // A log write error must not stop the node. The run's other files will report a full disk.
     file.on('error', () => {});
     docker.modem.demuxStream(stream, file, file);
-    // Once all of it can be read. Its callback comes after an error, too.
+    // Resolves when the log is flushed. The callback also runs after an error.
     const end = (): Promise<void> => new Promise((resolve) => file.end(() => resolve()));
     return { ended: finished(stream, { writable: false }).then(end, end) };
   }
 }
 
-/** 128 and its number is how the engine tells that a signal ended a process. */
+/** The engine reports death by a signal as exit code 128 plus the signal number. */
 function signalOf(code: number): string | null {
   return SIGNALS.get(code - 128) ?? null;
 }

@@ -8,22 +8,22 @@ import { removeRun } from './removal.ts';
 
 const ID = 'ab'.repeat(32);
 
-/** Lines of /proc/self/mountinfo as Docker and Podman make them, shortened; the last is a machine that runs Docker. */
+/** Shortened /proc/self/mountinfo lines from a Docker container, a Podman container and a host. */
 test.each([
   [`812 790 254:1 /var/lib/docker/containers/${ID}/hostname /etc/hostname rw,relatime - ext4`, ID],
   [`9 8 0:25 /containers/overlay-containers/${ID}/userdata/hosts /etc/hosts rw - tmpfs`, ID],
   [`99 30 0:51 / /var/lib/docker/containers/${ID}/mounts/shm rw - tmpfs shm rw`, undefined],
-])('a container is told by its mounts: %s', (line, id) => {
+])("the enclosing container's id is parsed from the mountinfo line %s", (line, id) => {
   expect(idIn(`21 1 254:1 / / rw - ext4 /dev/vda rw\n${line}\n`)).toBe(id);
 });
 
-test('on a machine that is no container of the engine, there is none', async () => {
+test('no enclosing container is found when the engine does not know the id', async () => {
   const missing = Object.assign(new Error('no such container'), { statusCode: 404 });
   const docker = { getContainer: () => ({ inspect: () => Promise.reject(missing) }) };
   expect(await findOwnContainer(docker as never)).toBeUndefined();
 });
 
-/** An engine made up for this test, and this process in a container of it, on networks of these drivers. */
+/** Creates a fake engine with this process in a container on networks with the given drivers. */
 function madeUpEngine(drivers: Readonly<Record<string, string>>, address: string) {
   const created: Dockerode.ContainerCreateOptions[] = [];
   const docker = {
@@ -49,15 +49,15 @@ function madeUpEngine(drivers: Readonly<Record<string, string>>, address: string
   return { created, engine: engine as never };
 }
 
-// Only Linux has all of 127.0.0.0/8: an address of this test's own, whose port 8080 nobody else has.
+// Only Linux routes all of 127.0.0.0/8, which gives this test an address with a free port 8080.
 test.runIf(process.platform === 'linux')(
-  'from inside a container the reaper is reached on a shared network, and publishes nothing',
+  'when Gong runs in a container, the reaper uses a shared network and publishes no port',
   async () => {
     const address = '127.80.80.7';
     const reaper = createServer((socket) => socket.on('data', () => socket.write('ACK\n')));
     await once(reaper.listen(8080, address), 'listening');
     try {
-      // Other machines may be on the first one.
+      // Other machines may be on the macvlan network.
       const { created, engine } = madeUpEngine({ lan: 'macvlan', compose: 'bridge' }, address);
       await using _reaper = await startReaper(engine, 'gong-test');
       expect(created[0]?.HostConfig).toMatchObject({ NetworkMode: 'compose' });
@@ -68,16 +68,16 @@ test.runIf(process.platform === 'linux')(
   },
 );
 
-test('a container without a network that others share is told, with how to get one', async () => {
+test('running in a container without a bridge network causes an error that explains the fix', async () => {
   const { engine } = madeUpEngine({ none: 'null' }, '');
   await expect(startReaper(engine, 'gong-test')).rejects.toMatchObject({
     code: 'GONG-E215',
-    why: expect.stringContaining('is on none') as string,
+    why: expect.stringContaining('none') as string,
     fix: expect.stringContaining('docker network connect bridge dev') as string,
   });
 });
 
-test("the container that a killed Gong ran in leaves the run's network, which can go then", async () => {
+test("cleanup disconnects the container of a killed Gong before it removes the run's network", async () => {
   const done: unknown[] = [];
   const docker = {
     listContainers: async () => [],

@@ -3,24 +3,24 @@ import { hostname } from 'node:os';
 import type Dockerode from 'dockerode';
 
 /**
- * The container that this process runs in, one of the engine's: a dev container, or an agent of a CI, that
- * mounts the engine's socket. Ports on the engine's 127.0.0.1 are out of its reach, networks are not.
+ * The container in which Gong itself runs, such as a dev container or CI agent that mounts the
+ * Docker socket. It can join Docker networks, but cannot reach the host's 127.0.0.1.
  */
 export interface OwnContainer {
   readonly id: string;
-  /** Without the stroke that the engine puts before it. */
+  /** The container name without Docker's leading slash. */
   readonly name: string;
-  /** Those that it is on. */
+  /** The names of the networks that the container is connected to. */
   readonly networks: readonly string[];
-  /** Where the engine's machine has what is mounted at `path`; undefined when nothing is. */
+  /** Returns the path on the Docker host that is mounted at `path`, if any. */
   sourceOf(path: string): string | undefined;
 }
 
-/** Undefined when this process is on the same network as the engine: its ports are reached as on any machine. */
+/** Returns undefined when this process uses the Docker host's network. */
 export async function findOwnContainer(docker: Dockerode): Promise<OwnContainer | undefined> {
   const mounts = await inspected(docker, idIn(readMounts()) ?? hostname());
   if (mounts === undefined) return undefined;
-  // Where containers share a network, one of them has it.
+  // A container may use the network namespace of another container.
   const [, other] = /^container:(.+)$/.exec(mounts.HostConfig.NetworkMode ?? '') ?? [];
   const own = other === undefined ? mounts : await inspected(docker, other);
   if (own === undefined || own.HostConfig.NetworkMode === 'host') return undefined;
@@ -33,12 +33,12 @@ export async function findOwnContainer(docker: Dockerode): Promise<OwnContainer 
   };
 }
 
-/** From /proc/self/mountinfo: every engine mounts these files from a directory that is called like the container. */
+/** Finds the container id in /proc/self/mountinfo, where the source of these files contains it. */
 export function idIn(mounts: string): string | undefined {
   return /\/([0-9a-f]{64})\/\S* \/etc\/(?:hostname|hosts|resolv\.conf) /.exec(mounts)?.[1];
 }
 
-/** Undefined where that is no id, or one of another engine's. */
+/** Returns undefined unless `id` identifies a container of this engine. */
 async function inspected(
   docker: Dockerode,
   id: string,
@@ -46,7 +46,7 @@ async function inspected(
   if (!/^[0-9a-f]{12,64}$/.test(id)) return undefined;
   try {
     const found = await docker.getContainer(id).inspect();
-    // It could be a name.
+    // The engine also matches container names.
     return found.Id.startsWith(id) ? found : undefined;
   } catch (error) {
     if ((error as { statusCode?: number }).statusCode === 404) return undefined;

@@ -4,24 +4,24 @@ import https from 'node:https';
 import path from 'node:path';
 import type { Place } from './places.ts';
 
-/** What came of asking at one place. */
+/** The result of pinging one possible engine location. */
 export interface Try {
   readonly place: Place;
-  /** Undefined when an engine answered. */
+  /** Undefined when an engine responded. */
   readonly error: string | undefined;
-  /** Something listens there, whatever it is. */
+  /** True when any server accepted the connection, even if it is not Docker. */
   readonly isTaken: boolean;
-  /** The newest that it speaks: `1.41`; undefined when no engine answered. */
+  /** The engine's newest API version, such as `1.41`. Undefined when no engine responded. */
   readonly apiVersion: string | undefined;
 }
 
 /**
- * A ping is answered within 300 ms even where ten processes want each core. But now and then a whole machine
- * stands still for a second or two, and an engine that is there must not be taken for none.
+ * A ping takes under 300 ms even with ten processes per core, but a whole machine can stall for
+ * seconds, and a running engine must not be reported as missing.
  */
 const PING_MS_MAX = 10_000;
 
-/** How to connect to a place: for Node, and for the engine's client. */
+/** Connection options that both `node:http` and Dockerode accept. */
 export interface Connection {
   readonly socketPath?: string;
   readonly host?: string;
@@ -43,7 +43,7 @@ export function connectionTo(place: Place): Connection {
   return { host, port, protocol: 'https', ...Object.fromEntries(files) };
 }
 
-/** Asks for the answer that an engine gives before all others, the only one whose version need not be named. */
+/** Requests `/_ping`, the only Docker endpoint that needs no API version. */
 export async function ping(place: Place): Promise<Try> {
   const { promise, resolve } = Promise.withResolvers<Try>();
   const { protocol, ...connection } = connectionTo(place);
@@ -53,12 +53,12 @@ export async function ping(place: Place): Promise<Try> {
   const asked = request({ ...connection, path: '/_ping', agent: false }, (answer) => {
     const apiVersion = answer.headers['api-version'];
     if (answer.statusCode !== 200 || typeof apiVersion !== 'string') {
-      fail(`it is no Docker engine (${answer.statusCode} to a ping)`);
+      fail(`not a Docker engine (HTTP ${answer.statusCode} in response to a ping)`);
     } else resolve({ place, error: undefined, isTaken, apiVersion });
   });
   asked.on('socket', (socket) => socket.on('connect', () => (isTaken = true)));
   asked.on('error', (error: NodeJS.ErrnoException) => fail(error.code ?? error.message));
-  const timer = setTimeout(() => fail(`no answer within ${PING_MS_MAX / 1_000} s`), PING_MS_MAX);
+  const timer = setTimeout(() => fail(`no response within ${PING_MS_MAX / 1_000} s`), PING_MS_MAX);
   asked.end();
   try {
     return await promise;

@@ -11,7 +11,7 @@ const home = mkdtempSync(path.join(tmpdir(), 'gong-places-'));
 afterAll(() => rmSync(home, { recursive: true }));
 afterEach(() => void vi.unstubAllEnvs());
 
-/** A home of its own, as if nobody had set anything. */
+/** Switches to an empty home directory and unsets the Docker environment variables. */
 function atHome(name: string, env: NodeJS.ProcessEnv = {}): string {
   const directory = path.join(home, name);
   mkdirSync(directory);
@@ -21,7 +21,7 @@ function atHome(name: string, env: NodeJS.ProcessEnv = {}): string {
   return directory;
 }
 
-/** What `docker context create NAME --docker host=HOST` writes. */
+/** Writes the same file as `docker context create NAME --docker host=HOST`. */
 function writeContext(config: string, name: string, host: string): void {
   const id = createHash('sha256').update(name).digest('hex');
   const directory = path.join(config, 'contexts/meta', id);
@@ -38,18 +38,18 @@ test.each([
   ['http://localhost:80', 'localhost:80'],
   ['localhost:2375', 'localhost:2375'],
   ['unix:///a place/docker.sock', '/a place/docker.sock'],
-])('DOCKER_HOST=%s is %s and nothing else', async (DOCKER_HOST, address) => {
+])('DOCKER_HOST=%s selects only the engine at %s', async (DOCKER_HOST, address) => {
   expect((await placesOf({ DOCKER_HOST })).map(addressOf)).toEqual([address]);
 });
 
 test.each(['ssh://somewhere', 'npipe:////./pipe/docker_engine', 'unix://', 'tcp://'])(
-  'DOCKER_HOST=%s is refused',
+  'DOCKER_HOST=%s is rejected as unsupported',
   async (DOCKER_HOST) => {
     await expect(placesOf({ DOCKER_HOST })).rejects.toMatchObject({ code: 'GONG-E204' });
   },
 );
 
-test('TLS is spoken where the engine does, with the certificates that Docker would use', async () => {
+test('port 2376 uses TLS with the certificates in DOCKER_CERT_PATH, and port 2375 does not', async () => {
   const env = { DOCKER_HOST: 'tcp://localhost:2376', DOCKER_CERT_PATH: '/certificates' };
   expect(await placesOf(env)).toMatchObject([{ port: 2376, certificates: '/certificates' }]);
   expect((await placesOf({ DOCKER_HOST: 'tcp://localhost:2375' }))[0]).not.toHaveProperty(
@@ -57,7 +57,7 @@ test('TLS is spoken where the engine does, with the certificates that Docker wou
   );
 });
 
-test("the engine of the docker command's context comes before the usual places", async () => {
+test('the engine of the current Docker context is tried before the default sockets', async () => {
   const config = path.join(atHome('context'), '.docker');
   writeContext(config, 'colima', 'unix:///colima/docker.sock');
   writeContext(config, 'orbstack', 'unix:///orbstack/docker.sock');
@@ -75,9 +75,9 @@ test("the engine of the docker command's context comes before the usual places",
   expect(await first({ ...orbstack, DOCKER_CONFIG: '/elsewhere' })).toBe('/var/run/docker.sock');
 });
 
-test('a context of another machine is left alone: nodes are reached on the one that runs them', async () => {
+test('a Docker context for a remote machine is ignored', async () => {
   const config = path.join(atHome('remote'), '.docker');
-  // An address for documentation (RFC 5737): nobody is asked.
+  // This address is reserved for documentation (RFC 5737) and is not contacted.
   writeContext(config, 'remote', 'tcp://192.0.2.1:2375');
   writeContext(config, 'ssh', 'ssh://somebody@192.0.2.1');
   for (const DOCKER_CONTEXT of ['remote', 'ssh']) {
@@ -87,7 +87,7 @@ test('a context of another machine is left alone: nodes are reached on the one t
   }
 });
 
-test('what testcontainers is set to use comes first, as Java writes it too', async () => {
+test('engines in .testcontainers.properties are tried first, and Java escapes are decoded', async () => {
   const file = path.join(atHome('properties'), '.testcontainers.properties');
   writeFileSync(
     file,
@@ -101,7 +101,7 @@ test('what testcontainers is set to use comes first, as Java writes it too', asy
 });
 
 test.runIf(process.platform === 'linux')(
-  'rootless engines and Podman are looked for, each place once',
+  'the engine locations include rootless Docker and Podman, without duplicates',
   async () => {
     atHome('rootless');
     const found = (await placesOf({ XDG_RUNTIME_DIR: '/run/user/7' })).map(addressOf);
@@ -116,11 +116,11 @@ test.each([
   ['1.47', '1.24', '1.47'],
   ['1.55', '1.44', '1.52'],
   ['1.70', '1.60', '1.60'],
-])('an engine that speaks up to %s, and from %s, is spoken to in %s', (newest, oldest, spoken) => {
+])('an engine with maximum API version %s and minimum %s is called with version %s', (newest, oldest, spoken) => {
   expect(versionFor({ newest, ...(oldest === undefined ? {} : { oldest }) })).toBe(spoken);
 });
 
-// Made-up engines: what is tried is how they are found and spoken to.
+// These fake engines test only discovery and version negotiation.
 test.each([
   ['tcp://localhost:PORT', {}],
   ['tcp://127.0.0.1:PORT', {}],
@@ -129,7 +129,7 @@ test.each([
   ['unix://SOCKET', {}],
   ['unix://SOCKET', { TESTCONTAINERS_HOST_OVERRIDE: 'localhost' }],
 ])(
-  'ports of an engine at %s are on 127.0.0.1, and its calls carry a version',
+  'an engine at %s publishes ports on 127.0.0.1 and receives versioned requests',
   async (host, env) => {
     const socket = path.join(home, 'made-up.sock');
     const at = host.includes('[::1]')
@@ -149,7 +149,7 @@ test.each([
   },
 );
 
-test('an engine that only a context names is found', async () => {
+test('an engine that only a Docker context names is found', async () => {
   const config = path.join(atHome('found'), '.docker');
   const socket = path.join(home, 'context.sock');
   await using _engine = await madeUpEngine({ path: socket });

@@ -5,9 +5,9 @@ import path from 'node:path';
 import { UserError } from '../../lib/user-error.ts';
 import { isThisMachine } from './loopback.ts';
 
-/** Where an engine may listen. */
+/** A socket or TCP address at which a Docker engine may listen. */
 export type Place = (SocketPlace | PortPlace) & {
-  /** Who names it: `context colima`. The usual places are named by nobody. */
+  /** The configuration that names this location, such as `context colima`. Defaults have none. */
   readonly namedBy?: string;
 };
 
@@ -16,24 +16,23 @@ interface SocketPlace {
 }
 
 interface PortPlace {
-  /** Without brackets: `::1`. */
+  /** A host name or address. IPv6 addresses have no brackets: `::1`. */
   readonly host: string;
   readonly port: number;
-  /** Speaks TLS, with the `ca.pem`, `cert.pem` and `key.pem` that this directory has. */
+  /** If set, TLS is used with `ca.pem`, `cert.pem` and `key.pem` from this directory. */
   readonly certificates?: string | undefined;
 }
 
-/** Where none is named. */
 const PORT = '2375';
-/** Nobody speaks plainly there. */
+/** This port always implies TLS. */
 const TLS_PORT = '2376';
 
 /**
- * Where to look for an engine, the first one that answers is used. Who sets `DOCKER_HOST` wants that one or
- * none. Otherwise it is the one that testcontainers is set to use, or the command `docker`, and then whatever
- * runs here: what these name may be stopped, or long gone.
+ * Lists possible engine locations in order of preference. If `DOCKER_HOST` is set, it is the only
+ * one. Otherwise the testcontainers configuration and the Docker context come first, followed by
+ * the default sockets, because a configured engine may no longer be running.
  *
- * @throws UserError (`usage`, GONG-E204) when `DOCKER_HOST` cannot be understood
+ * @throws UserError (`usage`, GONG-E204) when `DOCKER_HOST` cannot be parsed
  * @see https://docs.docker.com/reference/cli/docker/#environment-variables
  */
 export async function placesOf(env: NodeJS.ProcessEnv): Promise<readonly Place[]> {
@@ -48,7 +47,7 @@ export async function placesOf(env: NodeJS.ProcessEnv): Promise<readonly Place[]
   const set = [...setForTestcontainers(), ...contextOf(env)];
   const near: Place[] = [];
   for (const place of set) {
-    // Nodes of an engine elsewhere are reached by nobody here, and there may be one here, too.
+    // Skip remote engines: their nodes are unreachable, and a local engine may exist too.
     if ('path' in place || (await isThisMachine(place.host))) near.push(place);
   }
   const all = [...near, ...usualSockets(env).map((socket): Place => ({ path: socket }))];
@@ -56,27 +55,27 @@ export async function placesOf(env: NodeJS.ProcessEnv): Promise<readonly Place[]
   return all.filter((place, i) => names.indexOf(addressOf(place)) === i);
 }
 
-/** `/var/run/docker.sock`, `localhost:2375`. */
+/** Formats a location as `/var/run/docker.sock` or `localhost:2375`. */
 export function addressOf(place: Place): string {
   if ('path' in place) return place.path;
   return `${place.host.includes(':') ? `[${place.host}]` : place.host}:${place.port}`;
 }
 
-/** For people: with who names it. */
+/** Formats a location for messages, with the configuration that names it. */
 export function nameOf(place: Place): string {
   const { namedBy } = place;
   return namedBy === undefined ? addressOf(place) : `${addressOf(place)} (${namedBy})`;
 }
 
-/** As the command `docker` understands it. */
+/** Parses an engine address in the same way as the `docker` command. */
 function placeNamed(
   spelled: string,
   { certificates, usesTls }: { readonly certificates: string; readonly usesTls: boolean },
 ): Place | undefined {
-  // Not parsed: a path may hold what a URL may not.
+  // A socket path may contain characters that are invalid in a URL.
   const [, socket] = /^unix:\/\/(\/.*)$/.exec(spelled) ?? [];
   if (socket !== undefined) return { path: socket };
-  // A URL leaves out the port that its protocol has anyway; `tcp` has none.
+  // URL parsing drops a scheme's default port. The `tcp` scheme has no default port.
   const url = URL.parse(spelled.replace(/^(?:https?:\/\/|(?!.*\/\/))/, 'tcp://'));
   if (url?.protocol !== 'tcp:' || url.hostname === '') return undefined;
   const isSecure = usesTls || spelled.startsWith('https:') || url.port === TLS_PORT;
@@ -91,20 +90,20 @@ function notUnderstood(dockerHost: string): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E204',
-    what: `DOCKER_HOST is ${dockerHost}, which Gong cannot reach`,
-    why: 'it knows unix:///PATH and tcp://HOST:PORT, and nodes are reached on the machine that runs them',
-    fix: 'run gong on that machine, or unset DOCKER_HOST to use the engine of this one',
+    what: `unsupported DOCKER_HOST: ${dockerHost}`,
+    why: 'Gong supports unix:///PATH and tcp://HOST:PORT, and must run on the Docker host',
+    fix: 'run gong on the Docker host, or unset DOCKER_HOST to use the local engine',
   });
 }
 
-/** What `~/.testcontainers.properties` names: Testcontainers Desktop writes it, and people do. */
+/** Reads engine locations from `~/.testcontainers.properties`. */
 function setForTestcontainers(): readonly Place[] {
   const file = path.join(homedir(), '.testcontainers.properties');
   const text = read(file) ?? '';
   const properties = new Map(
     Array.from(text.matchAll(/^[ \t]*([\w.]+)[ \t]*[=:][ \t]*(.*?)\s*$/gm), ([, name, value]) => [
       name,
-      // Java writes `tcp\://`.
+      // Java escapes colons in property files: `tcp\://`.
       (value ?? '').replaceAll(/\\([:=\\])/g, '$1'),
     ]),
   );
@@ -117,7 +116,7 @@ function setForTestcontainers(): readonly Place[] {
   });
 }
 
-/** The context that the command `docker` uses: Docker Desktop, Colima, OrbStack, Rancher Desktop make one. */
+/** Reads the current Docker context. Docker Desktop, Colima, OrbStack and Rancher create one. */
 function contextOf(env: NodeJS.ProcessEnv): readonly Place[] {
   const directory = configDirectory(env);
   const config = parsed(read(path.join(directory, 'config.json')));
@@ -139,7 +138,7 @@ function configDirectory(env: NodeJS.ProcessEnv): string {
   return set === '' ? path.join(homedir(), '.docker') : set;
 }
 
-/** Where engines listen that were installed as their makers say. */
+/** Returns the socket paths of standard Docker, Colima, Rancher, OrbStack and Podman installs. */
 function usualSockets(env: NodeJS.ProcessEnv): readonly string[] {
   const own = env['XDG_RUNTIME_DIR'] ?? `/run/user/${userInfo().uid}`;
   const isMac = process.platform === 'darwin';
@@ -159,7 +158,7 @@ function usualSockets(env: NodeJS.ProcessEnv): readonly string[] {
   ];
 }
 
-/** Undefined when it is not there, or not for us. */
+/** Returns undefined when the file is missing or unreadable. */
 function read(file: string): string | undefined {
   try {
     return readFileSync(file, 'utf8');
@@ -168,7 +167,7 @@ function read(file: string): string | undefined {
   }
 }
 
-/** A file that the command `docker` cannot read either names nothing. */
+/** Returns undefined for invalid JSON, which the `docker` command cannot use either. */
 function parsed(json: string | undefined): unknown {
   try {
     return JSON.parse(json ?? 'null');
@@ -177,7 +176,7 @@ function parsed(json: string | undefined): unknown {
   }
 }
 
-/** The text at a path of keys, if there is one. */
+/** Returns the string at a path of nested keys, if there is one. */
 function text(value: unknown, ...keys: readonly string[]): string | undefined {
   let at = value;
   for (const key of keys) {

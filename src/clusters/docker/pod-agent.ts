@@ -13,11 +13,11 @@ import { bundle } from './images/bundle.ts';
 import type { PodSite } from './pod-feature.ts';
 import type { Pod } from './pods.ts';
 
-/** A machine that does much else is slow, and no reason to give up. */
+/** The timeouts allow for a busy machine. */
 const READY_LIMIT_MS = 60_000;
 const ANSWER_LIMIT_MS = 60_000;
 
-/** The harness's end of the agent in a pod. */
+/** The harness's client for the agent in a pod. */
 export class PodAgent {
   readonly #stream: NodeJS.ReadWriteStream;
   readonly #waiting = new Map<number, PromiseWithResolvers<AgentResult>>();
@@ -27,7 +27,7 @@ export class PodAgent {
   private constructor(stream: NodeJS.ReadWriteStream, output: NodeJS.ReadableStream, name: string) {
     this.#stream = stream;
     const end = (): void => {
-      this.#ended ??= new Error(`the agent of ${name} has ended`);
+      this.#ended ??= new Error(`the network agent of ${name} exited`);
       for (const waiting of this.#waiting.values()) waiting.reject(this.#ended);
     };
     stream.on('error', end);
@@ -36,14 +36,14 @@ export class PodAgent {
     createInterface({ input: output }).on('line', (line) => this.#receive(line));
   }
 
-  /** Starts it in the pod's network; resolves when it can be asked. */
+  /** Starts the agent in the pod's network namespace and resolves when it is ready. */
   static async start(site: PodSite, pod: Pod, program: string): Promise<PodAgent> {
     const { docker } = site.engine;
     const container = await docker.createContainer({
       name: `${site.name}-${pod.node}-links`,
       Image: await site.image('raft'),
       Entrypoint: [],
-      // The second word stands where a file's name would.
+      // With `--eval` there is no script name, so `--` takes its position in `process.argv`.
       Cmd: ['node', '--input-type=module', '--eval', program, '--', pod.address],
       User: String(AGENT_UID),
       Labels: site.labels,
@@ -75,7 +75,7 @@ export class PodAgent {
     agent.#waiting.set(0, ready);
     await container.start();
     try {
-      await withTimeLimit(ready.promise, READY_LIMIT_MS, `the agent of ${pod.node} was not ready`);
+      await withTimeLimit(ready.promise, READY_LIMIT_MS, `the network agent of ${pod.node} did not become ready`);
     } catch (cause) {
       const why = cause instanceof Error ? cause.message : String(cause);
       throw new Error(said === '' ? why : `${why}: ${said.trim()}`, { cause });
@@ -83,7 +83,7 @@ export class PodAgent {
     return agent;
   }
 
-  /** @throws when it fails at it, is gone, or does not answer in time */
+  /** @throws when the request fails, the agent has exited, or the response times out */
   async request<R extends AgentRequest>(request: R): Promise<AgentResultOf<R>> {
     if (this.#ended !== undefined) throw this.#ended;
     const id = this.#nextId++;
@@ -92,8 +92,8 @@ export class PodAgent {
     const message: ToAgent = { id, request };
     this.#stream.write(`${JSON.stringify(message)}\n`);
     try {
-      const what = `an agent did not answer to '${request.type}'`;
-      // The protocol pairs each request's type with this type of answer.
+      const what = `a network agent did not respond to '${request.type}'`;
+      // The protocol determines the response type from the request type.
       return (await withTimeLimit(waiting.promise, ANSWER_LIMIT_MS, what)) as AgentResultOf<R>;
     } finally {
       this.#waiting.delete(id);
@@ -101,7 +101,7 @@ export class PodAgent {
   }
 
   #receive(line: string): void {
-    // Our own agent, of the same version: its messages are what their types say.
+    // The agent is the same version of Gong, so its messages need no validation.
     const message = JSON.parse(line) as FromAgent;
     const waiting = this.#waiting.get(message.id);
     if ('failure' in message) waiting?.reject(new Error(message.failure));
@@ -109,7 +109,7 @@ export class PodAgent {
   }
 }
 
-/** The agent as one text: so it needs nothing of the image but Node. */
+/** Bundles the agent into one script, so that its image needs only Node. */
 export function agentProgram(): Promise<string> {
   return bundle(new URL('./link-agent.ts', import.meta.url));
 }

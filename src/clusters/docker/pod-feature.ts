@@ -1,13 +1,13 @@
 /**
- * How clocks, disks and resources of pods come under control, each in a file of its own beside this one.
+ * A plug-in that adds one kind of fault (clock, disk, network, resource) to pods.
  *
- * A feature is opened before the first container is made, and only when the plan uses one of its
- * capabilities: nobody pays for a fault that does not come. It may then change how each node's container is
- * created (mounts, environment, limits), and when all pods are there it gives the cluster its controls. It is
- * disposed of after the nodes have ended, before their volumes go.
+ * A feature is opened before any container is created, and only if the plan uses one of its
+ * capabilities. It may adapt each node's container (mounts, environment, limits) and then provides
+ * controls for the cluster. It is disposed after the nodes stop and before their volumes are
+ * removed.
  *
- * Whatever it makes in the engine carries the labels of its site, and so is removed when this process is
- * killed. To add one: write the file, and name it in `FEATURES` of `features.ts`.
+ * Its Docker resources must carry the site's labels, so that they are removed if this process is
+ * killed. Register a new feature in `FEATURES`.
  */
 import type Dockerode from 'dockerode';
 import type { Capability, Cluster } from '../../contracts/cluster.ts';
@@ -20,32 +20,32 @@ export interface PodFeature {
   open(site: PodSite): Promise<OpenFeature>;
 }
 
-/** What is known before there are pods. */
+/** The cluster information that is available before the pods are created. */
 export interface PodSite {
   readonly engine: Engine;
   readonly nodes: readonly NodeId[];
-  /** Begins the name of everything that belongs to this cluster in the engine. */
+  /** The name prefix for all Docker resources of this cluster. */
   readonly name: string;
-  /** For everything that is made there. */
+  /** The labels for all Docker resources of this cluster. */
   readonly labels: Record<string, string>;
-  /** What the plan uses. */
+  /** The capabilities that the fault plan needs. */
   readonly uses: ReadonlySet<Capability>;
-  /** In a node's container. */
+  /** The data directory inside a node's container. */
   readonly dataDir: string;
-  /** The volume that is mounted there. */
+  /** Returns the name of the volume that is mounted at `dataDir`. */
   volumeOf(node: NodeId): string;
-  /** @returns what to create a container from */
+  /** Returns the id of the named image, building the image if necessary. */
   image(name: string): Promise<string>;
 }
 
 export interface OpenFeature extends AsyncDisposable {
-  /** Directories that the shell of a pod and its node both have: what one of them writes, the other reads. */
+  /** Directories that are shared between a pod's shell and its node. */
   readonly shared?: readonly string[];
-  /** Changes how the node's container is created. May make what it mounts first. */
+  /** Modifies the creation options of a node's container. It may first create volumes to mount. */
   adapt?(
     node: NodeId,
     options: Dockerode.ContainerCreateOptions,
   ): Promise<Dockerode.ContainerCreateOptions>;
-  /** Called once, when every pod is there and no node's process has run yet. */
+  /** Called once, after all pods are created and before any node starts. */
   controls(pods: Pods): Promise<Partial<Cluster>>;
 }

@@ -7,17 +7,17 @@ import { firstRules, lostPackets, type Place, proxyPort, wireRules } from './wir
 import { PEER_PORT } from './pod.ts';
 import type { Pods } from './pods.ts';
 
-/** A pod on the same machine answers in a fraction of a millisecond: whoever does not by then is cut off. */
+/** A local pod responds in under a millisecond, so no response in this time means it is cut off. */
 const SILENCE_MS = 25;
-/** How long a heal may take to be seen, on a machine that is busy. */
+/** Time limit for a healed link to accept connections on a busy machine. */
 const HEAL_LIMIT_MS = 10_000;
 
-/** A fault that acts on packets. */
+/** A fault that the kernel applies to packets. */
 type WireFault =
   | { readonly type: 'cut'; readonly links: readonly Link[] }
   | { readonly type: 'lose'; readonly links: readonly Link[]; readonly probability: number };
 
-/** What only the agents do. */
+/** A fault that only the agents' proxies apply. */
 type ProxyFault =
   | { readonly type: 'slow'; readonly delay: LinkDelay }
   | { readonly type: 'throttle'; readonly bytesPerSecond: number }
@@ -26,23 +26,24 @@ type ProxyFault =
 export interface PodLinksParts {
   readonly pods: Pods;
   readonly agents: ReadonlyMap<NodeId, PodAgent>;
-  /** The program in the tools image that speaks to this kernel. */
+  /** The iptables variant in the tools image that this kernel supports. */
   readonly iptables: string;
 }
 
 /**
- * The links between pods. A node's connections to the others run through the agent of its own pod. A cut
- * first has the agents hold all that is under way, then the kernel drop every packet that would cross, and
- * is verified by connections that must not come about; the heal goes the other way, and is verified by those
- * that must. So nothing crosses, whatever way it takes, and what was under way need not be sent again. Only
- * where an acknowledgement was still to come does TCP try again later, as behind any cut: a store that does
- * not give up such a connection stays away for longer than the cut.
+ * Controls the links between pods. A node's outgoing connections pass through its pod's agent.
+ *
+ * A cut first makes the agents hold data in flight, then makes the kernel drop all packets, and
+ * finally verifies that connections fail. A heal reverses the steps and verifies that connections
+ * succeed. So no traffic crosses by any route, and held data needs no retransmission. TCP backs off
+ * only where an acknowledgement was pending, as in a real partition; a store that keeps such a
+ * connection stays disconnected for longer than the cut.
  */
 export class PodLinks {
   readonly #parts: PodLinksParts;
   readonly #places: readonly Place[];
   readonly #wireFaults = new Map<number, WireFault>();
-  /** Links that have ever lost packets: only of them are they counted. */
+  /** Links that have ever had a packet loss fault. Lost packets are counted only for these. */
   readonly #lossy = new Set<string>();
   readonly #saving = new Map<NodeId, Promise<string>>();
   #nextFault = 1;
@@ -54,7 +55,7 @@ export class PodLinks {
     });
   }
 
-  /** To be called before any node runs: connections that exist already would go round the proxies. */
+  /** Call this before any node starts, because existing connections would bypass the proxies. */
   static async open(parts: PodLinksParts): Promise<PodLinks> {
     const links = new PodLinks(parts);
     await links.#everywhere(async (node) => {
@@ -104,7 +105,7 @@ export class PodLinks {
     const fault = this.#nextFault++;
     const healing = this.#heal(() => this.#healWire(fault));
     try {
-      // First the agents: what the kernel has in its hands by then arrives, and nothing is sent in vain.
+      // Stop the agents first, so that packets already in the kernel still arrive.
       await this.#eachAgent(links, (own) => ({ type: 'cut', fault, links: own }));
       this.#wireFaults.set(fault, { type: 'cut', links });
       await this.#updateWire(links);
@@ -116,13 +117,13 @@ export class PodLinks {
     return { [Symbol.asyncDispose]: healing };
   }
 
-  /** Once, whoever asks. A cluster that was stopped in order has no links left to heal. */
+  /** Makes a heal idempotent. A cluster that is shutting down has no links left to heal. */
   #heal(act: () => Promise<void>): () => Promise<void> {
     let done: Promise<void> | undefined;
     return () => (done ??= this.#parts.pods.isEnding ? Promise.resolve() : act());
   }
 
-  /** The kernel first, so that what the agents let go meets an open way. */
+  /** Updates the kernel first, so that the data which the agents release is not dropped. */
   async #healWire(fault: number): Promise<void> {
     const links = this.#wireFaults.get(fault)?.links ?? [];
     this.#wireFaults.delete(fault);
@@ -179,7 +180,7 @@ export class PodLinks {
     return { ...traffic, lostPackets: lost };
   }
 
-  /** At both ends: packets of a link's connections go both ways. */
+  /** Sums the counters of both pods, because a link's packets travel in both directions. */
   async #lostPackets(link: Link): Promise<number> {
     const counted = await Promise.all(
       (['from', 'to'] as const).map(async (end) => {
@@ -189,7 +190,7 @@ export class PodLinks {
     return counted.reduce((sum, count) => sum + count, 0);
   }
 
-  /** The rules of a pod with their counters, read once for all links that are asked about at one moment. */
+  /** Reads a pod's iptables rules and counters. Simultaneous callers share one read. */
   #saved(node: NodeId): Promise<string> {
     const asked = this.#saving.get(node);
     if (asked !== undefined) return asked;
@@ -200,10 +201,10 @@ export class PodLinks {
     return saving;
   }
 
-  /** Every pod at which one of the links begins or ends learns the state of all. */
+  /** Rewrites the complete packet filter of every pod at either end of the given links. */
   async #updateWire(links: readonly Link[]): Promise<void> {
     const touched = new Set(links.flatMap(({ from, to }) => [from, to]));
-    // The state is read here, at once: whatever is asked for later comes later, and knows more.
+    // Read the state synchronously, so that a later update always has newer state.
     const wires = this.#all().map((link) => {
       return { ...link, isCut: this.#isCut(link), loss: this.#lossOf(link) };
     });
@@ -221,16 +222,16 @@ export class PodLinks {
 
   async #verifyCut(links: readonly Link[]): Promise<void> {
     const open = (await this.#reach(links, SILENCE_MS)).map(nameOf);
-    if (open.length > 0) throw new Error(`connections still come about: ${open.join(', ')}`);
+    if (open.length > 0) throw new Error(`these links are still open after the cut: ${open.join(', ')}`);
   }
 
   async #verifyOpen(links: readonly Link[]): Promise<void> {
     const open = new Set((await this.#reach(links, HEAL_LIMIT_MS)).map(nameOf));
     const shut = links.map(nameOf).filter((name) => !open.has(name));
-    if (shut.length > 0) throw new Error(`no connection comes about: ${shut.join(', ')}`);
+    if (shut.length > 0) throw new Error(`these links do not accept connections: ${shut.join(', ')}`);
   }
 
-  /** Those of the links by which a connection can be made, seen by making one. */
+  /** Returns the links over which a test connection succeeds. */
   async #reach(links: readonly Link[], limitMs: number): Promise<readonly Link[]> {
     const addressOf = (node: NodeId): string => this.#parts.pods.pod(node).address;
     const reached = await Promise.all(
@@ -274,7 +275,7 @@ export class PodLinks {
   }
 
   #agent(node: NodeId): PodAgent {
-    return defined(this.#parts.agents.get(node), `there is no node ${node}`);
+    return defined(this.#parts.agents.get(node), `unknown node ${node}`);
   }
 
   #all(): readonly Link[] {

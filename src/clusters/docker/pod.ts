@@ -7,28 +7,28 @@ import { onLoopback, publishedPort } from './loopback.ts';
 import { NodeContainer, type NodeExit } from './node-container.ts';
 import type { Pod } from './pods.ts';
 
-/** Inside of every pod: each has an address of its own. */
+/** All pods use the same ports, because each pod has its own IP address. */
 export const CLIENT_PORT = 7_100;
 export const PEER_PORT = 7_200;
-/** Where a node's volume is mounted. */
+/** The mount point of a node's data volume. */
 export const DATA_DIR = '/data';
 
-/** What root needs to start a server as another user, to manage its files and to signal it. */
+/** The capabilities that root needs to run a server as another user and manage it. */
 const SWITCHING_USER = ['SETUID', 'SETGID', 'CHOWN', 'FOWNER', 'DAC_OVERRIDE', 'KILL'];
 
 export interface PodParts {
   readonly engine: Engine;
   readonly node: NodeId;
-  /** Of the holder; the node's own container is called `<name>-node`. */
+  /** The name of the pause container. The node's container is named `<name>-node`. */
   readonly name: string;
   readonly labels: Record<string, string>;
   readonly network: string;
   readonly address: string;
-  /** Of the machine that runs the engine, on 127.0.0.1: leads to the node's clients' port, if any does. */
+  /** The port on the Docker host's 127.0.0.1 that forwards to the node's client port, if any. */
   readonly hostPort: number | undefined;
   readonly images: { readonly tools: string; readonly node: string };
   readonly volume: string;
-  /** Directories that both containers have. */
+  /** Directories that both containers mount. */
   readonly shared: readonly string[];
   readonly spec: LaunchSpec;
   /** See `ContainerLaunch.switchesUser`. */
@@ -40,7 +40,7 @@ export interface PodParts {
   readonly onExit: (exit: NodeExit) => void;
 }
 
-/** Makes both containers of a pod; the node does not run yet. Whoever removes the run's containers removes them. */
+/** Creates both containers of a pod without starting the node. `removeRun` removes them. */
 export async function createPod(parts: PodParts): Promise<Pod> {
   const { docker } = parts.engine;
   const holder = await docker.createContainer(holderOptions(parts));
@@ -69,7 +69,7 @@ function holderOptions(parts: PodParts): Dockerode.ContainerCreateOptions {
       Mounts: sharedMounts(parts),
       PortBindings: parts.hostPort === undefined ? {} : { [port]: onLoopback(parts.hostPort) },
       CapDrop: ['ALL'],
-      // Of its own network namespace. iptables-legacy opens a raw socket to talk to the kernel.
+      // These apply only to the pod's network namespace. iptables-legacy needs a raw socket.
       CapAdd: ['NET_ADMIN', 'NET_RAW'],
       SecurityOpt: ['no-new-privileges'],
     },
@@ -95,7 +95,7 @@ function nodeOptions(parts: PodParts, holderId: string): Dockerode.ContainerCrea
       CapDrop: ['ALL'],
       ...(parts.switchesUser ? { CapAdd: SWITCHING_USER } : {}),
       SecurityOpt: ['no-new-privileges'],
-      // Its output goes to the run directory; the engine need not keep it as well.
+      // The output is saved in the run directory, so Docker need not store it.
       LogConfig: { Type: 'none', Config: {} },
     },
   };
@@ -116,7 +116,7 @@ function mountOf({ labels }: PodParts, volume: string, at: string): Dockerode.Mo
   };
 }
 
-/** It ends when we let go of it, and so does whoever reads it. */
+/** Stdin closes when the harness detaches, which ends a process that reads it. */
 const OPEN_STDIN = {
   OpenStdin: true,
   StdinOnce: true,

@@ -6,33 +6,33 @@ import { MILLISECOND } from '../../lib/duration.ts';
 import type { HolderShell } from './holder-shell.ts';
 import type { NodeContainer, NodeExit } from './node-container.ts';
 
-/** One node: a holder that owns the network namespace and outlives the node, and the node's own container in it. */
+/** A node's container, plus a pause container that owns the network namespace across restarts. */
 export interface Pod {
   readonly node: NodeId;
-  /** Its own in the cluster's network; the others reach it there. */
+  /** The pod's IP address in the cluster network. */
   readonly address: string;
-  /** Of the container that owns the network: whoever joins it names `container:<holderId>`. */
+  /** Other containers join the pod's network with the mode `container:<id>`. */
   readonly holderId: string;
   /** Runs scripts in the pod's network namespace, with NET_ADMIN and the programs of the tools image. */
   readonly shell: HolderShell;
-  /** The node's, for what only the engine can do: `update`, `exec`, `inspect`. It is started and ended by `Pods`. */
+  /** The node's container, for `update`, `exec` and `inspect`. Only `Pods` starts and stops it. */
   readonly container: Dockerode.Container;
   readonly process: NodeContainer;
 }
 
-/** Of nodes that nobody needs any more: what they have acknowledged is on their disks. */
+/** The grace period at shutdown. It can be short, because acknowledged data is already on disk. */
 const STOP_GRACE_MS = 1_000;
 
-/** The pods of a cluster, and whose process of them runs. */
+/** Tracks the pods of a cluster and controls their node processes. */
 export class Pods {
   readonly nodes: readonly NodeId[];
   readonly processes: ProcessControl;
   readonly #pods = new Map<NodeId, Pod>();
   readonly #listeners: ((exit: UnexpectedExit) => void)[] = [];
   readonly #unheard: UnexpectedExit[] = [];
-  /** The last thing that was asked about each node, settled or not. */
+  /** The most recently queued operation of each node. */
   readonly #turns = new Map<NodeId, Promise<unknown>>();
-  /** Of the faults in force that may end a node: whether they led to an exit. */
+  /** For each active fault that may end a node, a test of whether the fault caused an exit. */
   readonly #excuses = new Set<(exit: NodeExit) => boolean>();
   #isEnding = false;
 
@@ -48,12 +48,12 @@ export class Pods {
     };
   }
 
-  /** True from the beginning of the cluster's disposal. */
+  /** True once the cluster's disposal has started. */
   get isEnding(): boolean {
     return this.#isEnding;
   }
 
-  /** Those that are there: while the cluster comes up, or when it did not, not all of them. */
+  /** The pods created so far, which may not be all of them during or after a failed launch. */
   get created(): readonly Pod[] {
     return [...this.#pods.values()];
   }
@@ -63,14 +63,14 @@ export class Pods {
   }
 
   pod(node: NodeId): Pod {
-    return defined(this.#pods.get(node), `there is no node ${node}`);
+    return defined(this.#pods.get(node), `unknown node ${node}`);
   }
 
   /**
-   * Until disposal the node may end by itself without being reported: a fault that is in force may have
-   * led to it, such as a full disk or too little memory. Whoever asks for it starts the node again.
+   * Treats exits of the node as expected until disposal, because an active fault such as a full
+   * disk may cause them. The caller must restart the node.
    *
-   * @param isOfFault - told of each such exit; by default any may be of the fault
+   * @param isOfFault - returns whether the fault caused an exit; by default, always true
    */
   excuseExits(node: NodeId, isOfFault: (exit: NodeExit) => boolean = () => true): Disposable {
     const isExcused = (exit: NodeExit): boolean => exit.node === node && isOfFault(exit);
@@ -78,7 +78,7 @@ export class Pods {
     return { [Symbol.dispose]: () => void this.#excuses.delete(isExcused) };
   }
 
-  /** Exits from before the first listener are kept for it. */
+  /** Exits that occurred before any listener was added are delivered to the first listener. */
   onUnexpectedExit(listener: (exit: UnexpectedExit) => void): void {
     this.#listeners.push(listener);
     const kept = this.#unheard.splice(0);
@@ -87,29 +87,29 @@ export class Pods {
     });
   }
 
-  /** To be told of every exit, by the containers. */
+  /** Containers call this for every exit. */
   hasExited(ended: NodeExit): void {
     const { node, code, signal, lastLines } = ended;
-    // What goes with its cluster may be removed before anybody sees how it ended.
+    // During shutdown, a container may be removed before its exit status is seen.
     const isRemoved = this.#isEnding && code === null && signal === null;
     if (ended.isExpected || isRemoved) return;
-    // Each of them is told.
+    // Use `filter` instead of `some`, so that every active fault sees the exit.
     if ([...this.#excuses].filter((isExcused) => isExcused(ended)).length > 0) return;
     const exit: UnexpectedExit = { node, code, signal, lastLines };
     if (this.#listeners.length === 0) this.#unheard.push(exit);
     for (const listener of this.#listeners) listener(exit);
   }
 
-  /** Ends every node. Nothing can be asked of them any more. */
+  /** Stops all nodes. Later process operations fail. */
   async stopAll(): Promise<void> {
     this.#isEnding = true;
     await Promise.all(this.created.map(({ process }) => process.stop(STOP_GRACE_MS)));
   }
 
-  /** One after the other for each node: a kill that follows a start finds the process it started. */
+  /** Serializes operations per node, so that a kill after a start finds the started process. */
   #inTurn<T>(node: NodeId, action: (process: NodeContainer) => Promise<T>): Promise<T> {
     const act = async (): Promise<T> => {
-      if (this.#isEnding) throw new Error(`${node} is being stopped with its cluster`);
+      if (this.#isEnding) throw new Error(`${node} is shutting down with its cluster`);
       return action(this.pod(node).process);
     };
     const turn = (this.#turns.get(node) ?? Promise.resolve()).then(act, act);

@@ -8,18 +8,18 @@ import { CLIENT_PORT } from './pod.ts';
 import type { Pods } from './pods.ts';
 import { overlap, parseSubnet } from './subnets.ts';
 
-/** A network of this machine answers in a fraction of a millisecond, or not at all. */
+/** A local network responds in under a millisecond or not at all. */
 const ANSWER_MS_MAX = 500;
-/** Where there is no other way a busy machine is given time. */
+/** The timeout when there is no fallback route. It allows for a busy machine. */
 const ONLY_WAY_MS_MAX = 30_000;
 
 /**
- * Where clients reach each node. Where this machine has a way to the pods themselves, by their own
- * addresses: then a node that is down refuses connections, and an operation that was never sent is known
- * as that. Behind a published port the engine accepts in its name, and nobody can tell.
+ * Returns each node's client URL, preferring the pod's own address. There, a stopped node refuses
+ * connections, which proves that an operation was never sent. On a published port, Docker accepts
+ * the connection even if the node is down.
  *
- * @param inside - the container that this process runs in: published ports are out of its reach
- * @throws UserError (`infrastructure`, GONG-E216) when the pods are, too
+ * @param inside - the container that Gong runs in, from which published ports are unreachable
+ * @throws UserError (`infrastructure`, GONG-E216) when the pods are unreachable too
  */
 export async function urlsOf(
   pods: Pods,
@@ -48,13 +48,13 @@ function outOfReach({ name }: OwnContainer, addresses: readonly string[]): UserE
   return new UserError({
     kind: 'infrastructure',
     code: 'GONG-E216',
-    what: `Gong runs in the container ${name} and does not reach its nodes`,
-    why: `it joined their network, where they are ${addresses.join(', ')}; its own addresses are ${own}`,
-    fix: 'start that container with --network host, or run gong outside of containers',
+    what: `Gong runs in container ${name} and cannot reach its nodes`,
+    why: `the container joined the network of the nodes (${addresses.join(', ')}); its own addresses are ${own}`,
+    fix: 'start that container with --network host, or run gong outside a container',
   });
 }
 
-/** Elsewhere than on the engine's own machine somebody else may answer in the pod's name, a firewall at least. */
+/** Without a local interface in the pod's subnet, a firewall or other host might respond. */
 function isOnBridgeHere(address: string): boolean {
   const pod = parseSubnet(`${address}/32`);
   return Object.values(networkInterfaces())
@@ -65,7 +65,7 @@ function isOnBridgeHere(address: string): boolean {
     });
 }
 
-/** A refusal is an answer, too: it comes from there. */
+/** A refused connection also proves that the pod is reachable. */
 function isReached(address: string, timeout: number): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ host: address, port: CLIENT_PORT, timeout });
