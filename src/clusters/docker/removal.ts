@@ -3,14 +3,11 @@ import { allEnded } from '../../lib/all-ended.ts';
 import type { Engine } from './engine.ts';
 import { LABEL } from './labels.ts';
 
-/** Two runs that begin at once both remove what a dead one has left; an engine under load takes its time. */
+/** Two runs may remove the same leftovers concurrently, and a loaded engine is slow. */
 const IN_USE_MS_MAX = 60_000;
 const ROUND_MS = 200;
 
-/**
- * Removes every container, network and volume of a run, or sees somebody else do it. What is gone already is
- * no error.
- */
+/** Removes all containers, networks and volumes of a run. Tolerates concurrent removal. */
 export async function removeRun(engine: Engine, runId: string): Promise<void> {
   const deadline = performance.now() + IN_USE_MS_MAX;
   for (;;) {
@@ -21,7 +18,7 @@ export async function removeRun(engine: Engine, runId: string): Promise<void> {
   }
 }
 
-/** Containers first: what they use cannot go. @returns why something is still there, if anything is */
+/** Removes containers first, as they hold networks and volumes. Returns any in-use error. */
 async function removeRound({ docker }: Engine, runId: string): Promise<Error | undefined> {
   const filters = { label: [`${LABEL.run}=${runId}`] };
   const containers = await docker.listContainers({ all: true, filters });
@@ -32,7 +29,7 @@ async function removeRound({ docker }: Engine, runId: string): Promise<Error | u
   const networks = await docker.listNetworks({ filters });
   const joined = await each(networks, async ({ Id }) => {
     const network = docker.getNetwork(Id);
-    // The container that Gong ran in outlives a Gong that was killed.
+    // If Gong ran in a container and was killed, that container is still connected.
     const { Containers: guests = {} } = await network.inspect();
     for (const Container of Object.keys(guests ?? {})) {
       await network.disconnect({ Container, Force: true });
@@ -56,7 +53,7 @@ async function each<T>(
       } catch (error) {
         const status = statusOf(error);
         if (status === 404) return undefined;
-        // Somebody removes it just now, or what uses it.
+        // Another process is removing the resource, or the resource is still in use.
         if (error instanceof Error && (status === 409 || status === 403)) return error;
         throw error;
       }

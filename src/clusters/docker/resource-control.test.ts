@@ -16,7 +16,7 @@ vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 const MIB = 2 ** 20;
 const n1 = nodeId('n1');
 
-describe.skipIf(!hasEngine)('resources of containers', () => {
+describe.skipIf(!hasEngine)('resource limits in containers', () => {
   const logDir = mkdtempSync(join(tmpdir(), 'gong-resources-'));
   const exits: UnexpectedExit[] = [];
   let cluster: Cluster;
@@ -32,8 +32,8 @@ describe.skipIf(!hasEngine)('resources of containers', () => {
       clusterId: `gong-test-resources-${process.pid}`,
       uses: new Set(['resources']),
     });
-    resources = defined(cluster.resources, 'it was asked for');
-    processes = defined(cluster.processes, 'it has some');
+    resources = defined(cluster.resources, 'the cluster was launched with resource faults');
+    processes = defined(cluster.processes, 'the cluster has process control');
     cluster.onUnexpectedExit((exit) => exits.push(exit));
     await vi.waitFor(() => ask('/status'), 30_000);
   });
@@ -51,14 +51,14 @@ describe.skipIf(!hasEngine)('resources of containers', () => {
     const look = fault.seen.findLast((one): one is ShortageLook => {
       return one.type === 'shortage' && one.node === node && one.moment === moment;
     });
-    return defined(look, `it was looked at ${moment}`);
+    return defined(look, `the node was probed at moment ${moment}`);
   }
 
-  test('a node with a twentieth of a core answers late, until the heal', async () => {
+  test('a node limited to 5 % of a core is throttled until the heal', async () => {
     const fault = await resources.limitCpu([n1], 0.05);
     const begunMs = performance.now();
     await ask('/work?ms=100');
-    // Twenty tenths of a second's worth of work: no machine is fast enough for less than half of that.
+    // 100 ms of CPU time at 5 % takes 2 s on any machine; assert half of that.
     expect(performance.now() - begunMs).toBeGreaterThan(1_000);
     await fault.look?.();
     await fault[Symbol.asyncDispose]();
@@ -71,13 +71,13 @@ describe.skipIf(!hasEngine)('resources of containers', () => {
     await resources.healAll();
   });
 
-  test('a node that wants more memory than it is left is killed, and runs again after the heal', async () => {
+  test('a node that exceeds its memory limit is killed, and is restarted by the heal', async () => {
     const { starts } = await ask('/status');
     const pid = processes.pid(n1);
     const fault = await resources.limitMemory([n1], 8 * MIB);
     expect(seenOf(fault, 'before')).toMatchObject({ memoryLeftBytes: null, isKilled: false });
     await fault.look?.();
-    // A little more may be left: the kernel cannot take back everything, and the node clears up.
+    // More may be left, because the kernel cannot reclaim everything and the node frees memory.
     expect(seenOf(fault, 'in-force').memoryLeftBytes).toBeLessThan(16 * MIB);
     await expect(ask(`/grow?bytes=${64 * MIB}`)).rejects.toThrow();
     await vi.waitFor(() => expect(processes.pid(n1)).toBeUndefined(), 30_000);
@@ -90,7 +90,7 @@ describe.skipIf(!hasEngine)('resources of containers', () => {
     expect(exits).toEqual([]);
   });
 
-  test('a node that ends by itself has not been killed for memory: that is told', async () => {
+  test('a node that exits on its own during a memory fault is reported as crashed', async () => {
     await using fault = await resources.limitMemory([n1], 64 * MIB);
     await expect(ask('/exit')).rejects.toThrow();
     const told = { node: n1, code: 3, signal: null };

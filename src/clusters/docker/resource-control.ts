@@ -7,19 +7,19 @@ import type { Pods } from './pods.ts';
 import { SeenFaults } from './seen-faults.ts';
 
 const CPU_PERIOD_US = 100_000;
-/** The engine accepts no less. */
+/** The smallest memory limit that Docker accepts. */
 const MEMORY_BYTES_MIN = 6 * 2 ** 20;
-/** A node goes on growing between the look and the limit: then a little more is tried. */
+/** A node may grow between the measurement and the new limit, so retry with a higher limit. */
 const MEMORY_TRIES_MAX = 10;
 const MEMORY_STEP_BYTES = 2 ** 20;
-/** Less is not worth another limit. */
+/** The limit is not lowered for a gain smaller than this. */
 const MEMORY_SLACK_BYTES = 2 ** 17;
 
-/** Less of the processor, and of memory, by the limits of the nodes' containers. */
+/** CPU and memory faults, implemented as limits on the nodes' containers. */
 export const RESOURCE_FEATURE: PodFeature = {
   capabilities: ['resources'],
   async open({ engine }) {
-    // `no limit` cannot be said of a container that had one; all that the machine has is none.
+    // Docker cannot remove a memory limit, so the host's total memory stands for "unlimited".
     const { MemTotal } = (await engine.docker.info()) as { readonly MemTotal: number };
     return {
       controls: async (pods) => ({ resources: new PodResources(pods, MemTotal) }),
@@ -28,7 +28,7 @@ export const RESOURCE_FEATURE: PodFeature = {
   },
 };
 
-/** What a fault in force leaves to its victims. */
+/** The resources that an active fault leaves to a node. */
 interface Limit {
   readonly cores?: number;
   readonly memoryBytes?: number;
@@ -38,7 +38,7 @@ class PodResources implements ResourceControl {
   readonly #pods: Pods;
   readonly #memoryTotalBytes: number;
   readonly #faults: SeenFaults;
-  /** Of each fault in force, for each node. */
+  /** The per-node limits of each active fault. */
   readonly #limits = new Set<Map<NodeId, Limit>>();
 
   constructor(pods: Pods, memoryTotalBytes: number) {
@@ -78,7 +78,7 @@ class PodResources implements ResourceControl {
       },
       act: async () => {
         for (const node of nodes) {
-          // That is how the kernel ends whoever has too little; another end has another reason.
+          // The OOM killer sends SIGKILL. Any other exit has a different cause.
           const isOfFault = ({ signal }: { readonly signal: string | null }): boolean => {
             if (signal === 'SIGKILL') killed.add(node);
             return signal === 'SIGKILL';
@@ -112,17 +112,17 @@ class PodResources implements ResourceControl {
   }
 
   async #setMemory(node: NodeId, bytes: number = this.#memoryTotalBytes): Promise<void> {
-    // As much of memory and swap together: none of it is swap.
+    // `MemorySwap` is memory plus swap, so an equal value disables swap.
     await this.#pods.pod(node).container.update({ Memory: bytes, MemorySwap: bytes });
   }
 
-  /** What the narrowest of the limits leaves to a node. */
+  /** Returns the strictest active limit on a node. */
   #least(node: NodeId, what: keyof Limit): number | undefined {
     const all = [...this.#limits].flatMap((limits) => limits.get(node)?.[what] ?? []);
     return all.length === 0 ? undefined : Math.min(...all);
   }
 
-  /** Takes back what a node has come to do without: it clears up from time to time. */
+  /** Lowers the limit again after the node has freed memory, for example by garbage collection. */
   async #tighten(node: NodeId, spareBytes: number, limits: Map<NodeId, Limit>): Promise<void> {
     const { leftBytes } = await this.#usage(node);
     if (leftBytes === null || leftBytes <= spareBytes + MEMORY_SLACK_BYTES) return;
@@ -138,19 +138,19 @@ class PodResources implements ResourceControl {
         await this.#setMemory(node, this.#least(node, 'memoryBytes'));
         return;
       } catch (error) {
-        // The kernel could not take back so much.
+        // The kernel could not reclaim enough memory for this limit.
         if (tries === MEMORY_TRIES_MAX) throw error;
       }
     }
   }
 
-  /** Whoever was killed for lack of memory runs again; one that others keep down does not. */
+  /** Restarts a node that the OOM killer ended, but not one that another fault stopped. */
   async #startAgain(node: NodeId, killed: Set<NodeId>): Promise<void> {
     const { processes } = this.#pods;
     const { State } = await this.#pods.pod(node).container.inspect();
     if (State.Running || (processes.pid(node) === undefined && !killed.has(node))) return;
     killed.add(node);
-    // The engine may know of an end before we have been told.
+    // The engine may know of the exit before this process is notified.
     await processes.kill(node);
     await processes.start(node);
   }
@@ -162,7 +162,7 @@ class PodResources implements ResourceControl {
 
   async #usage(node: NodeId) {
     const stats = await this.#pods.pod(node).container.stats({ stream: false, 'one-shot': true });
-    // A container that is down has none; the names differ between the two versions of cgroups.
+    // A stopped container has no statistics. Field names differ between cgroup v1 and v2.
     const memory: Partial<Dockerode.MemoryStats> = stats.memory_stats;
     const cpu: Partial<Dockerode.CPUStats> = stats.cpu_stats;
     const { usage = 0, limit = this.#memoryTotalBytes } = memory;

@@ -7,11 +7,11 @@ export interface SeenFaultParts {
   readonly nodes: readonly NodeId[];
   readonly look: (node: NodeId, moment: Moment) => Promise<NodeLook>;
   readonly act: () => Promise<void>;
-  /** Also called when `act` failed half-way. */
+  /** Also called when `act` fails partway. */
   readonly heal: () => Promise<void>;
 }
 
-/** Faults whose victims are looked at before them, while they are in force, and after their heal. */
+/** Runs faults whose affected nodes are probed before, during and after the fault. */
 export class SeenFaults {
   readonly #pods: Pods;
   readonly #inForce = new Set<AsyncDisposable>();
@@ -28,14 +28,14 @@ export class SeenFaults {
     let ending: Promise<void> | undefined;
     const end = async (): Promise<void> => {
       try {
-        // A cluster that was stopped in order has nothing left to heal.
+        // A cluster that is shutting down has nothing left to heal.
         if (!this.#pods.isEnding) {
           await heal();
           await look('healed');
         }
         this.#inForce.delete(fault);
       } catch (error) {
-        // Whoever asks again has it tried again.
+        // Let the next disposal retry the heal.
         ending = undefined;
         throw error;
       }
@@ -50,7 +50,7 @@ export class SeenFaults {
     undoing.use(fault);
     this.#inForce.add(fault);
     await act();
-    // From here on it is for who asked for it to end it.
+    // From here on, the caller is responsible for healing the fault.
     undoing.move();
     return fault;
   }

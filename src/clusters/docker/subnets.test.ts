@@ -13,7 +13,7 @@ function subnet(text: string) {
   return defined(parseSubnet(text), text);
 }
 
-test('blocks are read and written; what is none is not taken for one', () => {
+test('IPv4 subnets are parsed and formatted, and invalid ones are rejected', () => {
   expect(formatSubnet(subnet('172.17.3.4/16'))).toBe('172.17.0.0/16');
   expect(addressIn(subnet('198.18.255.0/24'), 11)).toBe('198.18.255.11');
   for (const text of ['', 'fd00::/8', '10.0.0.0', '10.0.0.256/8', '10.0.0.0/33']) {
@@ -21,23 +21,23 @@ test('blocks are read and written; what is none is not taken for one', () => {
   }
 });
 
-test('blocks meet when one holds the other', () => {
+test('two subnets overlap when one contains the other', () => {
   expect(overlap(subnet('10.0.0.0/8'), subnet('10.4.5.0/24'))).toBe(true);
   expect(overlap(subnet('10.4.5.0/24'), subnet('10.0.0.0/8'))).toBe(true);
   expect(overlap(subnet('10.4.5.0/24'), subnet('10.4.6.0/24'))).toBe(false);
 });
 
-test('no block is chosen that somebody has, whatever the start', () => {
+test('freeSubnets never returns a subnet that is in use, for any start offset', () => {
   const taken = [subnet('198.18.0.0/16'), subnet('198.19.7.128/25'), subnet('10.0.0.0/8')];
   const free = freeSubnets(taken, 1_000_003);
   expect(free).toHaveLength(255);
   expect(free.some((one) => taken.some((other) => overlap(one, other)))).toBe(false);
   expect(free.map(formatSubnet)).toContain('198.19.6.0/24');
-  expect(formatSubnet(defined(freeSubnets([], 7)[0], 'all are free'))).toBe('198.18.7.0/24');
+  expect(formatSubnet(defined(freeSubnets([], 7)[0], 'all subnets are free'))).toBe('198.18.7.0/24');
   expect(freeSubnets([subnet('198.18.0.0/15')], 0)).toEqual([]);
 });
 
-test('routes of the kernel are read, but for the default one', () => {
+test('parseRoutes reads all kernel routes except the default route', () => {
   const table = `Iface\tDestination\tGateway\tFlags\tRefCnt\tUse\tMetric\tMask\tMTU\tWindow\tIRTT
 eth0\t00000000\t010200C0\t0003\t0\t0\t0\t00000000\t0\t0\t0
 docker0\t000011AC\t00000000\t0001\t0\t0\t0\t0000FFFF\t0\t0\t0

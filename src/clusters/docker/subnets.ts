@@ -1,20 +1,20 @@
 import { readFile } from 'node:fs/promises';
 import { networkInterfaces } from 'node:os';
 
-/** A block of IPv4 addresses: `198.18.7.0/24`. */
+/** An IPv4 subnet, such as `198.18.7.0/24`. */
 export interface Subnet {
-  /** The first one, as a number. */
+  /** The network address as a 32-bit number. */
   readonly first: number;
   readonly prefix: number;
 }
 
-/** Set aside for tests of networks (RFC 2544): neither the internet nor an office has them. */
+/** RFC 2544 reserves this range for benchmarks, so it conflicts with no real network. */
 const TEST_RANGE: Subnet = { first: 0xc6_12_00_00, prefix: 15 };
-/** Room for 250 pods. */
+/** A /24 subnet has room for about 250 pods. */
 const PREFIX = 24;
 const CHOICES = 2 ** (PREFIX - TEST_RANGE.prefix);
 
-/** Undefined for what is no IPv4 block. */
+/** Returns undefined unless the text is an IPv4 subnet in CIDR notation. */
 export function parseSubnet(text: string): Subnet | undefined {
   const match = /^(\d+)\.(\d+)\.(\d+)\.(\d+)\/(\d+)$/.exec(text);
   if (match === null) return undefined;
@@ -30,7 +30,7 @@ export function formatSubnet(subnet: Subnet): string {
   return `${addressIn(subnet, 0)}/${subnet.prefix}`;
 }
 
-/** Its `index`th address; 0 is the network itself, 1 its gateway. */
+/** Returns the subnet's address at `index`: 0 is the network address and 1 is the gateway. */
 export function addressIn({ first }: Subnet, index: number): string {
   const address = first + index;
   return [24, 16, 8, 0].map((shift) => Math.floor(address / 2 ** shift) % 256).join('.');
@@ -42,8 +42,8 @@ export function overlap(one: Subnet, other: Subnet): boolean {
 }
 
 /**
- * Blocks that meet none of those that are taken, in a turn that begins at `start`, so that clusters that
- * come up at the same time seldom want the same one.
+ * Lists the subnets that overlap none in `taken`. The list is rotated by `start`, so that clusters
+ * that start concurrently rarely choose the same subnet.
  */
 export function freeSubnets(taken: readonly Subnet[], start: number): readonly Subnet[] {
   return Array.from({ length: CHOICES }, (_, i) => ({
@@ -52,17 +52,17 @@ export function freeSubnets(taken: readonly Subnet[], start: number): readonly S
   })).filter((subnet) => !taken.some((other) => overlap(subnet, other)));
 }
 
-/** Where this machine sends packets by a route of its own; the default route is none. */
+/** Returns the subnets of this machine's interfaces and routes, without the default route. */
 export async function routesOfHost(): Promise<readonly Subnet[]> {
   const interfaces = Object.values(networkInterfaces())
     .flat()
     .flatMap((one) => [parseSubnet(one?.cidr ?? '')]);
-  // Linux only; elsewhere the engine runs in a machine of its own, and its word counts.
+  // Only Linux has this file. Elsewhere the engine runs in a VM and detects conflicts itself.
   const table = await readFile('/proc/net/route', 'utf8').catch(() => '');
   return [...interfaces, ...parseRoutes(table)].flatMap((one) => (one === undefined ? [] : [one]));
 }
 
-/** Rows of /proc/net/route, see proc_pid_net(5): destination and mask are little-endian hexadecimal. */
+/** Parses /proc/net/route (proc_pid_net(5)), whose addresses are little-endian hexadecimal. */
 export function parseRoutes(table: string): readonly Subnet[] {
   return table
     .split('\n')

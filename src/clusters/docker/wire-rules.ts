@@ -2,30 +2,29 @@ import type { Link, NodeId } from '../../contracts/names.ts';
 import { AGENT_UID, PROBE_PORT } from './agent-protocol.ts';
 import { CLIENT_PORT, PEER_PORT } from './pod.ts';
 
-/** What happens to the packets of a link on their way between two pods. */
+/** The packet-level faults on a link between two pods. */
 export interface WireState extends Link {
   readonly isCut: boolean;
-  /** The probability with which each packet is lost. */
+  /** The probability that a packet is dropped. */
   readonly loss: number;
 }
 
-/** A pod as the others see it. */
 export interface Place {
   readonly node: NodeId;
   readonly address: string;
 }
 
-/** Where the proxy of the link to the pod with this number listens. */
+/** Returns the port of the proxy for the link to the pod with this index. */
 export function proxyPort(pod: number): number {
   return 7_300 + pod;
 }
 
-/** Everything that a node says to another one in connections that it dialled, and what it hears there. */
+/** The destination ports of all connections that a pod opens to another pod. */
 const PORTS = `${PEER_PORT},${CLIENT_PORT},${PROBE_PORT}`;
 
 /**
- * What `iptables-restore --noflush` is given once in the pod of `node`: its connections to the others' peer
- * ports go to the agent's proxies, and there are places to count what is lost.
+ * Returns a pod's initial `iptables-restore --noflush` input. The rules redirect connections to
+ * peer ports to the agent's proxies, and create chains that count dropped packets.
  */
 export function firstRules(node: NodeId, places: readonly Place[]): string {
   const others = places.filter((place) => place.node !== node);
@@ -53,9 +52,8 @@ export function firstRules(node: NodeId, places: readonly Place[]): string {
 }
 
 /**
- * The same at every change: all that happens to packets that arrive at `node`, in one step of the kernel.
- * Both ways of a link's connections are dealt with where packets arrive, as a wire would: a packet that is
- * dropped where it is sent is an error that the sender hears of.
+ * Returns the complete filter for packets that arrive at `node`, to be applied atomically. Packets
+ * are dropped at the receiver, because dropping at the sender would return an error to it.
  */
 export function wireRules(
   node: NodeId,
@@ -69,7 +67,7 @@ export function wireRules(
     .flatMap(({ node: other, address }) => {
       const [inward, outward] = [state(other, node), state(node, other)];
       const from = `-A GONG -s ${address}`;
-      // Nothing is left between the two: other ports and other protocols are cut, too.
+      // A two-way cut drops all ports and protocols.
       if (inward?.isCut === true && outward?.isCut === true) return [`${from} -j DROP`];
       const lose = (loss: number): string => `-m statistic --mode random --probability ${loss}`;
       return [
@@ -91,9 +89,9 @@ export function wireRules(
 }
 
 /**
- * How many packets of a link were lost where they arrived, from what `iptables-save -c` prints there.
+ * Parses a link's dropped-packet count from the output of `iptables-save -c`.
  *
- * @param end - whose pod it was: where the link leads, or who dials and hears the answers
+ * @param end - the end of the link whose pod produced the output
  */
 export function lostPackets(saved: string, { from, to }: Link, end: 'to' | 'from'): number {
   const chain = end === 'to' ? lostTo(from) : lostFrom(to);
@@ -101,12 +99,12 @@ export function lostPackets(saved: string, { from, to }: Link, end: 'to' | 'from
   return Number(match?.[1] ?? 0);
 }
 
-/** Of what another node sends to this one, on connections that it dialled. */
+/** The chain that counts drops on connections that `other` opened to this node. */
 function lostTo(other: NodeId): string {
   return `GONG-${other}-DIALS`;
 }
 
-/** Of what another node answers, on connections that this one dialled. */
+/** The chain that counts drops on connections that this node opened to `other`. */
 function lostFrom(other: NodeId): string {
   return `GONG-${other}-ANSWERS`;
 }

@@ -6,14 +6,14 @@ import type { FromGuardian, GuardianParts, ToGuardian } from './hook-protocol.ts
 import { killGroup, type ScriptEnd } from './script-call.ts';
 
 const READY_LIMIT_MS = 20_000;
-/** What scripts left running would survive a guardian that is killed: that is for one that is deaf. */
+/** Killing the watchdog leaks the scripts' background processes, so it is a last resort. */
 const RELEASE_LIMIT_MS = 20_000;
-/** The guardian kills a script at its limit; one that does not even do that is lost itself. */
+/** The watchdog enforces the script timeout. If it overruns by this much, it counts as hung. */
 const ANSWER_GRACE_MS = 20_000;
 
-/** The guardian is gone, or deaf; the script that it ran was killed. */
+/** The watchdog exited or hung, and its running script was killed. */
 export class GuardianLost extends Error {
-  override readonly name = 'GuardianLost';
+  override readonly name = 'WatchdogLostError';
 }
 
 interface Pending {
@@ -21,7 +21,7 @@ interface Pending {
   pid?: number;
 }
 
-/** Gong's end of the channel to the process that calls and guards the fault scripts. */
+/** The client of the watchdog process, which runs fault scripts and heals if Gong dies. */
 export class GuardianClient {
   readonly #child: ChildProcess;
   readonly #limitMs: number;
@@ -35,7 +35,7 @@ export class GuardianClient {
     this.#limitMs = parts.limitMs;
     const log = openSync(parts.logFile, 'a');
     try {
-      // Detached: in a session of its own, no Ctrl-C on a terminal reaches it or a script.
+      // A detached session keeps Ctrl-C from reaching the watchdog and its scripts.
       this.#child = spawn(
         process.execPath,
         [fileURLToPath(new URL('./hook-guardian.ts', import.meta.url)), JSON.stringify(parts)],
@@ -45,21 +45,21 @@ export class GuardianClient {
       closeSync(log);
     }
     this.#child.on('message', (message) => {
-      // Our own guardian, of the same version: its messages are what their types say.
+      // The watchdog is the same version of Gong, so its messages need no validation.
       this.#receive(message as FromGuardian);
     });
     this.#child.on('error', (error) => this.#lose(error.message));
     this.#child.on('exit', (code, signal) => {
       this.#exited.resolve();
-      const why = signal === null ? `it ended with code ${code}` : `it was ended by ${signal}`;
-      // What it sent before its end may come after the news of it, the pid of its script above all.
+      const why = signal === null ? `the watchdog exited with code ${code}` : `the watchdog was killed by ${signal}`;
+      // Messages, especially a script's pid, may arrive after the exit event.
       if (this.#child.connected) this.#child.once('disconnect', () => this.#lose(why));
       else this.#lose(why);
     });
-    this.#ready.promise.catch(() => {}); // whoever waits for it hears of it
+    this.#ready.promise.catch(() => {}); // `start` handles the rejection.
   }
 
-  /** Resolves when it is on guard. @throws GuardianLost */
+  /** Resolves when the watchdog is ready. @throws WatchdogLostError */
   static async start(parts: GuardianParts): Promise<GuardianClient> {
     const client = new GuardianClient(parts);
     await client.#within(client.#ready.promise, READY_LIMIT_MS);
@@ -74,13 +74,13 @@ export class GuardianClient {
     return this.#isLost;
   }
 
-  /** @throws GuardianLost */
+  /** @throws WatchdogLostError */
   async call(request: {
     readonly script: string;
     readonly words: readonly string[];
     readonly env: Readonly<Record<string, string>>;
   }): Promise<ScriptEnd> {
-    if (this.#isLost) throw new GuardianLost('it ended before');
+    if (this.#isLost) throw new GuardianLost('the watchdog has already exited');
     const id = this.#nextId++;
     const pending: Pending = { answer: Promise.withResolvers<ScriptEnd>() };
     this.#pending.set(id, pending);
@@ -92,12 +92,12 @@ export class GuardianClient {
     }
   }
 
-  /** Kills the script that runs now; its call ends by that. */
+  /** Kills the running script, which completes its pending call. */
   killCurrent(): void {
     if (!this.#isLost) this.#send({ type: 'kill' });
   }
 
-  /** It need not heal any more. Resolves when it is gone. */
+  /** Shuts the watchdog down without healing, and resolves when it has exited. */
   async release(): Promise<void> {
     if (this.#isLost) return;
     this.#send({ type: 'release' });
@@ -107,7 +107,7 @@ export class GuardianClient {
   }
 
   #send(message: ToGuardian): void {
-    // It fails only when the guardian is ending, which is told by its exit, after all that it had sent.
+    // Sending fails only if the watchdog is exiting, which the exit handler reports.
     this.#child.send(message, () => {});
   }
 
@@ -132,7 +132,7 @@ export class GuardianClient {
   async #within<T>(promise: Promise<T>, limitMs: number): Promise<T> {
     const timer = setTimeout(() => {
       this.#child.kill('SIGKILL');
-      this.#lose(`it did not answer within ${limitMs / 1000} s`);
+      this.#lose(`the watchdog did not respond within ${limitMs / 1000} s`);
     }, limitMs);
     try {
       return await promise;
@@ -147,7 +147,7 @@ export class GuardianClient {
     const error = new GuardianLost(why);
     this.#ready.reject(error);
     for (const { answer, pid } of this.#pending.values()) {
-      // Nobody watches over it any more.
+      // Without the watchdog, nothing would enforce the script's timeout.
       killGroup(pid);
       answer.reject(error);
     }

@@ -1,20 +1,19 @@
 /**
- * Calls the user's fault scripts for gong, as a process of its own, and guards them: when gong is gone,
- * whatever ended it, it kills the script that runs, calls `heal` of every script, and ends. A cut that
- * stays behind on somebody's cluster is the worst that a fault can leave.
+ * The watchdog process, which runs the user's fault scripts. If Gong dies, the watchdog kills the
+ * running script, calls `heal` on every script and exits, so that no fault stays on the cluster.
  */
 import { assertNever } from '../../lib/assert.ts';
 import type { FromGuardian, GuardianParts, ToGuardian } from './hook-protocol.ts';
 import { callScript, isGroupAlive, killGroup, type ScriptCall } from './script-call.ts';
 
-// The other end is Gong's own, of the same version: what it sends is what the types say.
+// The parent is the same version of Gong, so its input needs no validation.
 const parts = JSON.parse(process.argv[2] ?? '') as GuardianParts;
 let current: ScriptCall | undefined;
 let isEnding = false;
-/** Groups of scripts that left somebody running in the background: they go at the end. */
+/** Process groups in which scripts left background processes. They are killed at exit. */
 const left = new Set<number>();
 
-/** Resolves when gong will read it, whatever becomes of this process; never, if gong is gone. */
+/** Resolves once the message is in the IPC channel. Never resolves if Gong has exited. */
 function send(message: FromGuardian): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   if (process.connected) {
@@ -51,7 +50,7 @@ function killLeft(): void {
   for (const pid of left) killGroup(pid);
 }
 
-/** Gong is gone, or somebody wants this process to end: heal, whatever was going on. */
+/** Heals all scripts and exits. Called when Gong dies or this process gets a termination signal. */
 async function heal(): Promise<void> {
   if (isEnding) return;
   isEnding = true;
@@ -70,7 +69,7 @@ async function heal(): Promise<void> {
   }
 }
 
-/** Everything has healed. */
+/** Exits without healing, because Gong has already healed all faults. */
 function release(): void {
   isEnding = true;
   killLeft();

@@ -1,10 +1,10 @@
 import type { ScriptEnd } from './script-call.ts';
 
-/** What gong and the guardian of its fault scripts say to each other, over Node's IPC channel. */
+/** IPC messages between Gong and the watchdog for fault scripts. */
 
-/** On the guardian's command line, as JSON: known before anything can go wrong. */
+/** Passed as JSON on the command line, so that the watchdog can heal without any message. */
 export interface GuardianParts {
-  /** Absolute paths; `heal` of each is called when gong is gone. */
+  /** The absolute paths of the scripts whose `heal` is called if Gong dies. */
   readonly scripts: readonly string[];
   readonly env: Readonly<Record<string, string>>;
   readonly limitMs: number;
@@ -19,13 +19,15 @@ export type ToGuardian =
       readonly words: readonly string[];
       readonly env: Readonly<Record<string, string>>;
     }
-  /** Kills the script that runs now; its call is answered as any other. */
+  /** Kills the running script. Its call gets a normal `ended` response. */
   | { readonly type: 'kill' }
-  /** Everything has healed: it need not guard any more. It kills what scripts left running, and ends. */
+  /** All faults are healed. The watchdog kills the scripts' background processes and exits. */
   | { readonly type: 'release' };
 
 export type FromGuardian =
   | { readonly type: 'ready' }
-  /** The script's process group, before the script begins: gong ends it should the guardian be killed. */
+  /**
+   * Sent before the script starts, so that Gong can kill its process group if the watchdog dies.
+   */
   | { readonly type: 'called'; readonly id: number; readonly pid: number }
   | { readonly type: 'ended'; readonly id: number; readonly end: ScriptEnd };

@@ -12,13 +12,13 @@ import { endpointsCluster } from './endpoints-cluster.ts';
 import { Hooks, withHooks } from './hooks.ts';
 import { OUTPUT_BYTES_MAX } from './script-call.ts';
 
-// Generous: a busy machine is no bug.
+// The timeout allows for a busy machine.
 vi.setConfig({ testTimeout: 60_000 });
 
 const FAKE_RUN = fileURLToPath(new URL('./testdata/fake-run.ts', import.meta.url));
 const CLUSTER = endpointsCluster(['http://127.0.0.1:1', 'http://127.0.0.1:2']);
 
-/** A script in bash that notes each call in `calls`, and then does what it is given. */
+/** Creates a bash script that logs each call to the file `calls` and then runs `body`. */
 function place(body: string) {
   const directory = mkdtempSync(path.join(tmpdir(), 'gong-hooks-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
@@ -66,7 +66,7 @@ function isAlive(pid: number): boolean {
 const gone = (pid: number) =>
   vi.waitFor(() => expect(isAlive(pid)).toBe(false), { timeout: 20_000, interval: 20 });
 
-test('a script is called with start and its seed, and with heal; what it said is recorded', async () => {
+test('a fault script is called with start and a seed, then with heal, and its output is recorded', async () => {
   const scene = place('echo "$GONG_NODES $GONG_ENDPOINTS $GONG_SEED"; echo trouble >&2');
   const hooks = await hooksOf(scene);
   const fault = await hooks.start(scene.script, '4711');
@@ -81,12 +81,12 @@ test('a script is called with start and its seed, and with heal; what it said is
   ]);
   await hooks.healAll();
   await hooks[Symbol.asyncDispose]();
-  expect(scene.calls(), 'a final heal, once').toEqual(['start 4711', 'heal', 'heal']);
+  expect(scene.calls(), 'exactly one final heal').toEqual(['start 4711', 'heal', 'heal']);
   expect(scene.read('hooks.log')).toMatch(/cut\.sh start 4711: exit 0\nn1,n2 .*\ntrouble\n/);
-  await gone(defined(hooks.guardianPid, 'it ran'));
+  await gone(defined(hooks.guardianPid, 'the watchdog was started'));
 });
 
-test('heal is called at the end even when nothing was started, before the cluster stops', async () => {
+test('a final heal runs before the cluster stops, even if no fault was started', async () => {
   const scene = place('');
   let callsAtStop: readonly string[] = [];
   const cluster = withHooks(
@@ -100,7 +100,7 @@ test('heal is called at the end even when nothing was started, before the cluste
   expect(callsAtStop).toEqual(['heal']);
 });
 
-test('a node that ends while a script is at work may have been ended by it; before and after it was not', async () => {
+test('a node exit is attributed to a fault script only while its fault is active', async () => {
   const scene = place('');
   const hooks = await hooksOf(scene);
   const exits: UnexpectedExit[] = [];
@@ -124,53 +124,53 @@ test('a node that ends while a script is at work may have been ended by it; befo
   expect(exits.map(({ explainedBy }) => explainedBy)).toEqual([undefined, by, undefined]);
 });
 
-test('a start that fails is an error that says why, and heal was called', async () => {
+test('a failing start script is healed and causes an error with its last output line', async () => {
   const scene = place('[ $1 = start ] && echo "no route to host" && exit 3; exit 0');
   await using hooks = await hooksOf(scene);
   await expect(hooks.start(scene.script, '1')).rejects.toMatchObject({
     kind: 'infrastructure',
     code: 'GONG-E151',
-    message: expect.stringMatching(/cut\.sh failed at "start 1": exit 3/),
+    message: expect.stringMatching(/cut\.sh .*"start 1": exit 3/),
     why: 'no route to host',
     log: scene.logFile,
   });
   expect(scene.calls()).toEqual(['start 1', 'heal']);
 });
 
-test('a start that hangs is killed at its limit with what it started, and heal was called', async () => {
+test('a start script that times out is killed with its children and then healed', async () => {
   const scene = place('[ $1 = heal ] && exit 0; sleep 600 & echo $! > child; wait');
-  // Within it a busy machine starts a script, and heals.
+  // The limit must let a busy machine start the script and run the heal.
   await using hooks = await hooksOf(scene, { limitMs: 10_000 });
   await expect(hooks.start(scene.script, '1')).rejects.toMatchObject({
     code: 'GONG-E151',
-    message: expect.stringContaining('within 10 s and was killed'),
+    message: expect.stringContaining('within 10 s'),
   });
   await gone(Number(scene.read('child')));
   expect(scene.calls()).toEqual(['start 1', 'heal']);
 });
 
-test('a start that somebody kills is told, and heal was called', async () => {
+test('a start script that is killed by a signal causes an error and is healed', async () => {
   const scene = place('[ $1 = heal ] || kill -9 $$');
   await using hooks = await hooksOf(scene);
   await expect(hooks.start(scene.script, '1')).rejects.toMatchObject({
-    message: expect.stringContaining('ended by SIGKILL'),
+    message: expect.stringContaining('SIGKILL'),
   });
   expect(scene.calls()).toEqual(['start 1', 'heal']);
 });
 
-test('a heal that fails is told, and tried again at the end', async () => {
+test('a failing heal causes an error and is retried at the end of the run', async () => {
   const scene = place('[ $1 = start ] || [ -e again ] || { touch again; exit 1; }');
   const hooks = await hooksOf(scene);
   const fault = await hooks.start(scene.script, '1');
   await expect(fault[Symbol.asyncDispose]()).rejects.toMatchObject({
     code: 'GONG-E152',
-    why: 'it said nothing',
+    why: 'the script printed no output',
   });
   await hooks[Symbol.asyncDispose]();
   expect(scene.calls()).toEqual(['start 1', 'heal', 'heal']);
 });
 
-test('the end of the run kills a start that is under way, and heals it', async () => {
+test('aborting the run kills a running start script and heals it', async () => {
   const scene = place('[ $1 = heal ] && exit 0; touch begun; sleep 600');
   const abort = new AbortController();
   await using hooks = await hooksOf(scene, { signal: abort.signal });
@@ -183,7 +183,7 @@ test('the end of the run kills a start that is under way, and heals it', async (
   expect(scene.calls()).toEqual(['start 1', 'heal']);
 });
 
-test('the end of the run kills no heal that is under way, though a start waits for it', async () => {
+test('aborting the run does not kill a running heal, even if a start is queued behind it', async () => {
   const scene = place(
     '[ "$*" = "start 2" ] && sleep 600; [ $1 = start ] || until [ -e go ]; do sleep 0.02; done',
   );
@@ -202,14 +202,14 @@ test('the end of the run kills no heal that is under way, though a start waits f
   expect(scene.calls().filter((call) => call === 'heal')).toHaveLength(2);
 });
 
-test('of what a script says 64 KiB are kept', async () => {
+test("a fault script's recorded output is limited to 64 KiB", async () => {
   const scene = place(`head -c 300000 /dev/zero | tr '\\0' x`);
   await using hooks = await hooksOf(scene);
   const fault = await hooks.start(scene.script, '1');
   expect(fault.calls[0]?.output).toHaveLength(OUTPUT_BYTES_MAX);
 });
 
-test("of a script's last line people are shown the beginning, in plain text", async () => {
+test('a script error shows the last output line, truncated and without escape sequences', async () => {
   const scene = place(
     `[ $1 = heal ] || { printf 'on the way\\r\\e[31mno route\\e[0m\\a '; head -c 5000 /dev/zero | tr '\\0' x; exit 3; }`,
   );
@@ -220,7 +220,7 @@ test("of a script's last line people are shown the beginning, in plain text", as
   });
 });
 
-test('what a script leaves in the background holds nobody up, and ends with the run', async () => {
+test("a script's background process does not block the call and is killed at the end of the run", async () => {
   const scene = place('[ $1 = heal ] && exit 0; sleep 600 & echo $! > child');
   const hooks = await hooksOf(scene);
   await hooks.start(scene.script, '1');
@@ -230,7 +230,7 @@ test('what a script leaves in the background holds nobody up, and ends with the 
   await gone(child);
 });
 
-test('a script that cannot be run is told', async () => {
+test('a missing fault script causes an error', async () => {
   const scene = place('');
   rmSync(scene.script);
   const hooks = await hooksOf(scene);
@@ -240,13 +240,13 @@ test('a script that cannot be run is told', async () => {
   await expect(hooks[Symbol.asyncDispose]()).rejects.toMatchObject({ code: 'GONG-E152' });
 });
 
-test('when the guardian is killed, its script goes with it, and heal is called from here', async () => {
+test('if the watchdog is killed, its script is killed and Gong runs the heal itself', async () => {
   const scene = place('[ $1 = heal ] && exit 0; echo $$ > pid; sleep 600');
   const hooks = await hooksOf(scene);
   const starting = hooks.start(scene.script, '1');
   const told = expect(starting).rejects.toMatchObject({ code: 'GONG-E153' });
   await vi.waitFor(() => expect(scene.read('pid')).not.toBe(''), { timeout: 20_000 });
-  process.kill(defined(hooks.guardianPid, 'it runs'), 'SIGKILL');
+  process.kill(defined(hooks.guardianPid, 'the watchdog is running'), 'SIGKILL');
   await told;
   await gone(Number(scene.read('pid')));
   expect(scene.calls()).toEqual(['start 1', 'heal']);
@@ -254,8 +254,8 @@ test('when the guardian is killed, its script goes with it, and heal is called f
   expect(scene.calls()).toEqual(['start 1', 'heal', 'heal']);
 });
 
-test('a script that kills the guardian as its first act is ended, too', async () => {
-  // At that moment the guardian may not have said yet whom it called.
+test('a script that immediately kills the watchdog is killed too', async () => {
+  // The script's pid must reach Gong before the script starts.
   const scene = place('[ $1 = heal ] && exit 0; echo $$ > pid; kill -9 $PPID; sleep 600');
   await using hooks = await hooksOf(scene);
   await expect(hooks.start(scene.script, '1')).rejects.toMatchObject({ code: 'GONG-E153' });
@@ -263,9 +263,9 @@ test('a script that kills the guardian as its first act is ended, too', async ()
 });
 
 test.each([
-  ['while a fault is in force', 'echo $$ > pid', 'start'],
-  ['while a start hangs', '[ $1 = heal ] && exit 0; echo $$ > pid; sleep 600', 'nothing'],
-])('kill -9 of the run %s: the guardian heals, and nobody is left', async (_, body, waitsFor) => {
+  ['while a fault is active', 'echo $$ > pid', 'start'],
+  ['while a start script hangs', '[ $1 = heal ] && exit 0; echo $$ > pid; sleep 600', 'nothing'],
+])('the watchdog heals and leaves no process when the run is killed %s', async (_, body, waitsFor) => {
   const scene = place(body);
   const run = spawn(process.execPath, [FAKE_RUN, scene.script, scene.logFile, waitsFor], {
     stdio: ['ignore', 'pipe', 'inherit'],

@@ -8,37 +8,37 @@ import { GuardianClient, GuardianLost } from './guardian-client.ts';
 import { callScript, describeEnd, isGroupAlive, killGroup, type ScriptEnd } from './script-call.ts';
 
 export interface HooksOptions {
-  /** Every script of the run, as the user named it. */
+  /** The paths of all fault scripts, as the user passed them. */
   readonly scripts: readonly string[];
   readonly cluster: Pick<Cluster, 'nodes' | 'url'>;
-  /** The run's own seed. */
   readonly seed: string;
-  /** For each call of a script. */
+  /** The timeout for each script call. */
   readonly limitNs: number;
-  /** What scripts say, and how they end, is appended to it. Its directory exists. */
+  /** Script output and exit statuses are appended to this file. Its directory must exist. */
   readonly logFile: string;
   readonly clock: Clock;
-  /** Kills a `start` that is under way: the run is being ended. A `heal` is never cut short. */
+  /** Kills a running `start` when the run is aborted. A `heal` is never interrupted. */
   readonly signal: AbortSignal;
 }
 
 /**
- * Faults by the user's own scripts, `SCRIPT start SEED` and `SCRIPT heal`; never two calls at a time.
- * Another process calls them, so that what they broke is healed when this one is killed.
+ * Injects faults by calling the user's scripts, one at a time: `SCRIPT start SEED` and
+ * `SCRIPT heal`. A watchdog process makes the calls, so that faults are healed even if this process
+ * is killed.
  *
- * They find in their environment: `GONG_NODES` (n1,n2,…), `GONG_ENDPOINTS` (their URLs, in the same
- * order) and `GONG_SEED` (the run's seed).
+ * Scripts get `GONG_NODES` (n1,n2,…), `GONG_ENDPOINTS` (the nodes' URLs, in the same order) and
+ * `GONG_SEED` (the run's seed) in their environment.
  */
 export class Hooks implements HookControl, AsyncDisposable {
   readonly #options: HooksOptions;
   readonly #env: Readonly<Record<string, string>>;
   readonly #guardian: GuardianClient;
-  /** Groups of processes that scripts left in the background after the guardian was lost. */
+  /** Process groups that scripts left running in the background after the watchdog was lost. */
   readonly #left = new Set<number>();
   #turn: Promise<unknown> = Promise.resolve();
-  /** False while something may be broken that no final heal has followed. */
+  /** True if a final heal of all scripts has run since the last `start`. */
   #isHealed = false;
-  /** Scripts that were started and have not healed since. */
+  /** Scripts that were started and have not been healed since. */
   readonly #inForce = new Set<string>();
   #disposal: Promise<void> | undefined;
 
@@ -52,7 +52,7 @@ export class Hooks implements HookControl, AsyncDisposable {
     this.#guardian = guardian;
   }
 
-  /** Puts the guardian on guard. @throws UserError (`infrastructure`, GONG-E153) */
+  /** Starts the watchdog. @throws UserError (`infrastructure`, GONG-E153) */
   static async open(options: HooksOptions): Promise<Hooks> {
     const { cluster, scripts, seed, limitNs, logFile } = options;
     const env = {
@@ -69,12 +69,11 @@ export class Hooks implements HookControl, AsyncDisposable {
     }
   }
 
-  /** For whoever wants to see the guardian at work. */
   get guardianPid(): number | undefined {
     return this.#guardian.pid;
   }
 
-  /** The fault in force, as `exec:./cut.sh`; undefined when no script is at work. */
+  /** The name of the active fault, such as `exec:./cut.sh`, or undefined if there is none. */
   get inForce(): string | undefined {
     const scripts = [...this.#inForce];
     return scripts.length === 0 ? undefined : `exec:${scripts.join(', ')}`;
@@ -89,7 +88,7 @@ export class Hooks implements HookControl, AsyncDisposable {
     try {
       const { call, end } = await this.#inTurn(() => this.#untilAborted(script, ['start', seed]));
       calls.push(call);
-      // When the run is being ended, what was begun is healed as if it were in force.
+      // After an abort, a partly started fault is treated as active, so that it gets healed.
       if (end.code !== 0 && !signal.aborted) failure = this.#failed(script, call, end);
     } catch (error) {
       failure = lost(error, this.#options.logFile);
@@ -108,7 +107,7 @@ export class Hooks implements HookControl, AsyncDisposable {
   async healAll(): Promise<void> {
     const failures: unknown[] = [];
     for (const script of this.#options.scripts) {
-      // One that fails must not keep the others from healing.
+      // A failing script must not prevent the other scripts from healing.
       await this.#heal(script).catch((error: unknown) => failures.push(error));
     }
     if (failures.length > 0) throw failures[0];
@@ -116,7 +115,7 @@ export class Hooks implements HookControl, AsyncDisposable {
   }
 
   /**
-   * The last `heal` of every script, unless that was just done, and the end of the guardian.
+   * Runs a final `heal` of every script if necessary, then stops the watchdog.
    *
    * @throws UserError (`infrastructure`, GONG-E152) when a heal fails
    */
@@ -141,7 +140,7 @@ export class Hooks implements HookControl, AsyncDisposable {
     this.#inForce.delete(script);
   }
 
-  /** The failure of a `start`, once `heal` was called after it. */
+  /** Heals after a failed `start`, and returns the error to report. */
   async #healedAfter(script: string, failure: UserError): Promise<UserError> {
     try {
       await this.#heal(script);
@@ -160,14 +159,16 @@ export class Hooks implements HookControl, AsyncDisposable {
     }
   }
 
-  /** By the guardian. @throws GuardianLost */
+  /** Runs a script through the watchdog. @throws WatchdogLostError */
   #guarded(script: string, words: readonly string[]): Promise<Called> {
     return this.#timed(words, () =>
       this.#guardian.call({ script: path.resolve(script), words, env: this.#env }),
     );
   }
 
-  /** The same, killed when the run is being ended. In its turn: before, the script that runs is another's. */
+  /**
+   * Runs a script and kills it on abort. Call this from the queue, or it may kill another script.
+   */
   async #untilAborted(script: string, words: readonly string[]): Promise<Called> {
     const { signal } = this.#options;
     const kill = (): void => this.#guardian.killCurrent();
@@ -181,7 +182,7 @@ export class Hooks implements HookControl, AsyncDisposable {
     }
   }
 
-  /** By the guardian, or from here when that is lost: a heal must happen. */
+  /** Runs a script through the watchdog, or directly if the watchdog is lost. Used for heals. */
   async #surely(script: string, words: readonly string[]): Promise<Called> {
     if (!this.#guardian.isLost) {
       try {
@@ -234,12 +235,12 @@ export class Hooks implements HookControl, AsyncDisposable {
       kind: 'infrastructure',
       code: isHeal ? 'GONG-E152' : 'GONG-E151',
       what: end.isTimedOut
-        ? `the fault script ${script} did not end its "${words}" within ${limit} and was killed`
-        : `the fault script ${script} failed at "${words}": ${describeEnd(end)}`,
-      why: lastLine(call.output) ?? 'it said nothing',
+        ? `fault script ${script} did not finish "${words}" within ${limit} and was killed`
+        : `fault script ${script} failed during "${words}": ${describeEnd(end)}`,
+      why: lastLine(call.output) ?? 'the script printed no output',
       fix: isHeal
-        ? `what it broke may still be broken: run ${script} heal yourself, and see why it fails`
-        : `run ${script} ${words} yourself${end.isTimedOut ? ', or pass a longer --hook-timeout' : ''}; heal was called`,
+        ? `the fault may still be active: run ${script} heal manually and check why it fails`
+        : `run ${script} ${words} ` + `manually${end.isTimedOut ? ', or pass a longer --hook-timeout' : ''}; Gong has ` + 'already called heal',
       log: logFile,
     });
   }
@@ -254,18 +255,18 @@ function lost(cause: unknown, logFile: string): UserError {
   return new UserError({
     kind: 'infrastructure',
     code: 'GONG-E153',
-    what: 'the process that calls the fault scripts was lost',
+    what: 'the watchdog process that runs fault scripts stopped unexpectedly',
     why: cause instanceof Error ? cause.message : String(cause),
-    fix: 'run again; if its log ends in an error, that is a bug in Gong',
+    fix: 'run again; an error at the end of the log indicates a bug in Gong',
     log: logFile,
     cause,
   });
 }
 
-/** Of a script's last line people are shown so much. */
+/** The maximum number of characters of a script's last line to show in an error. */
 const LINE_MAX = 300;
 
-/** Without what would colour a terminal, or move about on it. */
+/** Returns the last output line, without terminal escape sequences. */
 function lastLine(output: string): string | undefined {
   const [line = ''] = stripVTControlCharacters(output)
     .trimEnd()
@@ -277,9 +278,8 @@ function lastLine(output: string): string | undefined {
 }
 
 /**
- * The same cluster, with fault scripts: any cluster can have them. Its disposal heals by the scripts
- * first, while the nodes still run. What a script does to nodes nobody knows but its author: of a node that
- * ends while one is at work it is said that the script may have ended it.
+ * Adds fault scripts to any cluster. Disposal heals before it stops the nodes. Gong cannot know
+ * what a script does, so a node exit during a script's fault is attributed to that script.
  */
 export function withHooks(cluster: Cluster, hooks: Hooks): Cluster {
   return extended(cluster, {

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { callScript } from './script-call.ts';
 
-test('a process is announced before its script begins, and is the same one', async () => {
+test('a script starts only after its pid is announced, and runs with that pid', async () => {
   const directory = mkdtempSync(path.join(tmpdir(), 'gong-script-call-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   const announced = Promise.withResolvers<void>();

@@ -3,59 +3,57 @@ import { accessSync, appendFileSync, constants } from 'node:fs';
 import { Writable } from 'node:stream';
 import { assert } from '../../lib/assert.ts';
 
-/** Of what a script says so much is kept. */
+/** The maximum amount of a script's output that is recorded. */
 export const OUTPUT_BYTES_MAX: number = 64 * 1024;
-/** A script's output may still be on its way when it has ended. */
+/** Output may still be in the pipe after the script has exited. */
 const DRAIN_MS = 200;
-/** Becomes the script, with the same pid, at a line on descriptor 3; ends when that closes without one. */
+/** Waits for a line on descriptor 3 and then execs the script. Exits if the descriptor closes. */
 const GATE = 'read -r _ <&3 && exec "$0" "$@" 3<&-';
 
 export interface ScriptRequest {
-  /** Absolute path of an executable file. */
   readonly script: string;
   /** `['start', '4711']` or `['heal']`. */
   readonly words: readonly string[];
-  /** Added to the environment of this process. */
+  /** Variables to add to this process's environment. */
   readonly env: Readonly<Record<string, string>>;
-  /** Then its process group is killed. */
+  /** The timeout after which the script's process group is killed. */
   readonly limitMs: number;
-  /** Every call is written down here: when, what, how it ended, what it said. */
+  /** The file that records each call's time, arguments, exit status and output. */
   readonly logFile: string;
   /**
-   * Tells somebody else its process group. The script begins when this has resolved; should this
-   * process be killed before, it never does: at no moment does it run while nobody could end it.
+   * Reports the process group to another process. The script starts only after this resolves, so it
+   * never runs without a process that could kill it.
    */
   readonly announce?: (pid: number) => Promise<void>;
 }
 
-/** How a script's call ended. */
 export interface ScriptEnd {
-  /** Null when a signal ended it, or when it did not start. */
+  /** Null when the script was killed by a signal or did not start. */
   readonly code: number | null;
   readonly signal: string | null;
-  /** The time limit passed, and its process group was killed. */
+  /** True when the process group was killed because of the timeout. */
   readonly isTimedOut: boolean;
-  /** Why it could not be started. */
+  /** The reason that the script could not be started. */
   readonly spawnError?: string;
-  /** Standard output and error as they came, at most `OUTPUT_BYTES_MAX`. */
+  /** Interleaved stdout and stderr, up to `OUTPUT_BYTES_MAX`. */
   readonly output: string;
 }
 
-/** A call that is under way. */
+/** A running script. */
 export interface ScriptCall {
-  /** Also the id of its process group; undefined when it did not start. */
+  /** The pid and process group id, or undefined when the script did not start. */
   readonly pid: number | undefined;
   readonly ended: Promise<ScriptEnd>;
-  /** SIGKILL to its process group: whatever it started goes with it, unless that left the group. */
+  /** Sends SIGKILL to the script's whole process group. */
   kill(): void;
 }
 
-/** Calls a script in a process group of its own. Never throws. */
+/** Starts a script in its own process group. Never throws. */
 export function callScript(request: ScriptRequest): ScriptCall {
   try {
     return begin(request);
   } catch (error) {
-    // Some errors of the operating system are thrown, others come as an event.
+    // `spawn` throws some system errors and emits others as events.
     const spawnError = error instanceof Error ? error.message : String(error);
     const end = { code: null, signal: null, isTimedOut: false, spawnError, output: '' };
     note(request.logFile, request, end);
@@ -84,7 +82,7 @@ function begin(request: ScriptRequest): ScriptCall {
   }, limitMs);
   const ended = endOf(child).then((end): ScriptEnd => {
     clearTimeout(timer);
-    // What it left running in the background may go on writing: that must not hold up anybody's end.
+    // Background processes may hold the pipes open, which must not keep this process alive.
     for (const stream of [stdout, stderr]) {
       if (stream && 'unref' in stream && typeof stream.unref === 'function') stream.unref();
     }
@@ -98,7 +96,7 @@ function begin(request: ScriptRequest): ScriptCall {
 function openGate({ stdio }: ChildProcess): void {
   const gate = stdio[3];
   assert(gate instanceof Writable, 'descriptor 3 is a pipe');
-  gate.on('error', () => {}); // it was killed before it could begin
+  gate.on('error', () => {}); // The shell was killed before the script started.
   gate.end('\n');
 }
 
@@ -113,23 +111,23 @@ async function endOf(
   });
   if (child.pid === undefined) return { code: null, signal: null, spawnError: await failed };
   const end = await promise;
-  // Not only `close`: it does not come while a background process holds the pipes.
+  // `close` alone is not enough: it does not fire while a background process holds the pipes.
   const drained = new Promise<void>((done) => setTimeout(done, DRAIN_MS));
   await Promise.race([closed, drained]);
   return end;
 }
 
-/** SIGKILL to every process of the group; that there is none left is no error. */
+/** Sends SIGKILL to a process group, if it still exists. */
 export function killGroup(pid: number | undefined): void {
   if (pid === undefined) return;
   try {
     process.kill(-pid, 'SIGKILL');
   } catch {
-    // It is gone.
+    // The group no longer exists.
   }
 }
 
-/** Whether a process group has a process left; as long as it does, nobody else gets its number. */
+/** Returns whether a process group still has members. Until it is empty, its id is not reused. */
 export function isGroupAlive(pid: number): boolean {
   try {
     process.kill(-pid, 0);
@@ -160,7 +158,7 @@ class BoundedText {
   }
 }
 
-/** The log is for people; that it cannot be written must not cost a heal. */
+/** Appends a call to the log. Write errors are ignored, because they must not prevent a heal. */
 function note(logFile: string, { script, words }: ScriptRequest, end: ScriptEnd): void {
   const { output } = end;
   const tail = output === '' || output.endsWith('\n') ? '' : '\n';
@@ -168,13 +166,13 @@ function note(logFile: string, { script, words }: ScriptRequest, end: ScriptEnd)
   try {
     appendFileSync(logFile, `${line}${output}${tail}`);
   } catch {
-    // A full disk, or a run directory that was deleted.
+    // The disk is full, or the run directory was deleted.
   }
 }
 
-/** `exit 3`, `killed at its time limit`, … */
+/** Formats a script's exit status, for example `exit 3`. */
 export function describeEnd({ code, signal, isTimedOut, spawnError }: ScriptEnd): string {
   if (spawnError !== undefined) return `did not start: ${spawnError}`;
-  if (isTimedOut) return 'killed at its time limit';
-  return signal === null ? `exit ${code}` : `ended by ${signal}`;
+  if (isTimedOut) return 'killed after the timeout';
+  return signal === null ? `exit ${code}` : `killed by ${signal}`;
 }

@@ -13,7 +13,7 @@ import { identify, isAlive, isStopped, killAndWait, type ProcessIdentity } from 
 import type { FakeHarnessLine } from './testdata/fake-harness.ts';
 import { fakeTarget } from './testdata/fake-target.ts';
 
-// Generous: a busy machine is no bug.
+// The timeout allows for a busy machine.
 vi.setConfig({ testTimeout: 60_000 });
 
 const fakeHarness = fileURLToPath(new URL('./testdata/fake-harness.ts', import.meta.url));
@@ -24,7 +24,7 @@ function temporaryDirectory(): string {
   return directory;
 }
 
-/** Should the guardian fail its test, the test is the guardian. */
+/** Kills the processes after the test, in case the supervisor fails to. */
 function killAfterwards(processes: readonly ProcessIdentity[]): void {
   onTestFinished(async () => {
     for (const identity of processes) await killAndWait(identity, 5_000);
@@ -48,7 +48,7 @@ async function startHarness(...paused: readonly string[]) {
   const line = JSON.parse(text) as FakeHarnessLine;
   const processes = [line.supervisor, ...line.nodes].map(identify);
   killAfterwards(processes);
-  const pid = defined(harness.pid, 'it runs');
+  const pid = defined(harness.pid, 'the harness is running');
   return { pid, line, processes, temporary, logDir };
 }
 
@@ -59,7 +59,7 @@ async function expectAllGone(processes: readonly ProcessIdentity[]): Promise<voi
   });
 }
 
-test('kill -9 of the harness: nodes, supervisor and temporary files are gone', async () => {
+test('killing the harness removes the nodes, the supervisor and the temporary files', async () => {
   const { pid, processes, temporary } = await startHarness();
   expect(processes.every(isAlive)).toBe(true);
   process.kill(pid, 'SIGKILL');
@@ -68,16 +68,16 @@ test('kill -9 of the harness: nodes, supervisor and temporary files are gone', a
 });
 
 test.for(['SIGKILL', 'SIGINT'] as const)(
-  '%s of the harness while a node is paused: that node too is gone',
+  '%s to the harness also ends a paused node',
   async (signal) => {
     const { pid, line, processes } = await startHarness('n2');
-    expect(await isStopped(defined(line.nodes[1], 'three nodes'))).toBe(true);
+    expect(await isStopped(defined(line.nodes[1], 'the cluster has three nodes'))).toBe(true);
     process.kill(pid, signal);
     await expectAllGone(processes);
   },
 );
 
-test('SIGTERM to the supervisor ends it and the nodes, and leaves the files to the harness', async () => {
+test('SIGTERM to the supervisor ends it and the nodes, but leaves the files for the harness', async () => {
   const { line, processes, temporary } = await startHarness();
   process.kill(line.supervisor, 'SIGTERM');
   await expectAllGone(processes);
@@ -85,7 +85,7 @@ test('SIGTERM to the supervisor ends it and the nodes, and leaves the files to t
 });
 
 test.runIf(process.platform === 'linux')(
-  'supervisor and nodes are in sessions of their own, out of reach of a Ctrl-C',
+  'the supervisor and nodes run in their own sessions, so Ctrl-C does not reach them',
   async () => {
     const { pid, line } = await startHarness();
     const session = (of: number): string | undefined =>
@@ -97,7 +97,7 @@ test.runIf(process.platform === 'linux')(
 );
 
 test.for(['SIGKILL', 'SIGINT'] as const)(
-  '%s of the supervisor: nodes end, and the harness is told of each',
+  '%s to the supervisor ends the nodes, and each exit is reported to the harness',
   async (signal) => {
     const directory = temporaryDirectory();
     await using cluster = await launchLocalCluster({
@@ -111,12 +111,12 @@ test.for(['SIGKILL', 'SIGINT'] as const)(
     const exits: UnexpectedExit[] = [];
     cluster.onUnexpectedExit((exit) => exits.push(exit));
     const nodes = cluster.nodes.map((node) =>
-      identify(defined(cluster.processes.pid(node), 'it runs')),
+      identify(defined(cluster.processes.pid(node), 'the node is running')),
     );
     killAfterwards(nodes);
-    // One that cannot see its stdin close.
+    // A paused node cannot notice that its stdin has closed.
     await cluster.processes.pause(defined(cluster.nodes[0], 'n1'));
-    process.kill(defined(cluster.supervisorPid, 'it runs'), signal);
+    process.kill(defined(cluster.supervisorPid, 'the supervisor is running'), signal);
     await vi.waitFor(() => expect(exits.length).toBe(3), { timeout: 30_000 });
     expect(nodes.filter(isAlive)).toEqual([]);
     expect(new Set(exits.map((exit) => exit.node))).toEqual(new Set(cluster.nodes));

@@ -22,41 +22,37 @@ import { HOST } from './protocol.ts';
 
 export interface LocalClusterOptions {
   readonly target: LaunchableTarget;
-  /** How many; they are called n1 … nN. */
+  /** The number of nodes, which are named n1 … nN. */
   readonly nodes: number;
-  /** How many more run from the start and belong to nobody until they are added; by default none. */
+  /** The number of extra nodes that run but are not initial members. The default is 0. */
   readonly spares?: number | undefined;
-  /** Each node gets a directory of its own name in it. Created when absent. */
+  /** The parent of each node's data directory. It is created if missing. */
   readonly dataDir: string;
-  /** Gets `<node>.log` and `supervisor.log`, appended to. Created when absent. */
+  /** The directory for `<node>.log` and `supervisor.log`. It is created if missing. */
   readonly logDir: string;
   readonly settings: Readonly<Record<string, string>>;
-  /**
-   * True to let nodes reach each other directly: proxies on the links cost time that is not the store's. No link
-   * can be disturbed then. By default false.
-   */
+  /** Connects nodes without proxies, which removes their latency but disables network faults. */
   readonly hasDirectLinks?: boolean | undefined;
-  /** The two versions of an upgrade or a downgrade; by default the target chooses one. */
+  /** The two versions of an upgrade or downgrade. By default the target's own version runs. */
   readonly versions?: VersionChange | undefined;
   readonly clusterId: string;
-  /** Fixes all ports, see `portsFrom`. Without it free ones are found. */
+  /** Determines all ports (see `portsFrom`). By default, free ports are chosen. */
   readonly basePort?: number | undefined;
-  /** Directories that the supervisor deletes when the harness dies; else they are the caller's. */
+  /** Directories that the supervisor deletes if the harness dies. Otherwise the caller does. */
   readonly removeOnExit?: readonly string[] | undefined;
-  /** Gives up the launch (what was started is stopped); without effect once it is done. */
+  /** Aborts the launch and stops what it started. It has no effect after the launch. */
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Somebody else may take a port between our looking and our listening; then we look again. */
+/** Another process may take a free port before it is bound, so the launch is retried. */
 const ATTEMPTS_MAX = 3;
 
 /**
- * Brings up a cluster on this machine. Resolves when every node's process runs; whether the nodes
- * serve is for the target's probe to say.
+ * Starts a cluster on this machine. Resolves when all node processes run, which may be before they
+ * serve.
  *
- * @throws UserError GONG-E031 (a port is in use), GONG-E032 (`basePort` out of range), GONG-E035 (a
- *   node's command cannot be run), GONG-E036 (the supervisor failed), or the target's own
- * @throws the signal's reason
+ * @throws UserError GONG-E031 (port in use), GONG-E032 (`basePort` out of range), GONG-E035 (node
+ *   command cannot run), GONG-E036 (supervisor failed), a target's error, or the abort reason
  */
 export async function launchLocalCluster(options: LocalClusterOptions): Promise<LocalCluster> {
   assert(Number.isInteger(options.nodes) && options.nodes > 0, 'a cluster has at least one node');
@@ -76,7 +72,7 @@ export async function launchLocalCluster(options: LocalClusterOptions): Promise<
 
 interface ChosenPorts {
   readonly layout: PortLayout;
-  /** Undefined where the user chose: then nobody else is kept away. */
+  /** Undefined when the user chose the ports, in which case they are not reserved. */
   readonly claimed?: ClaimedPorts;
 }
 
@@ -99,7 +95,7 @@ async function launch(
 ): Promise<LocalCluster> {
   await using opening = new AsyncDisposableStack();
   opening.use(claimed);
-  // Before anything starts: a setting that the target refuses is a usage error.
+  // Build the commands first, so that an invalid setting fails before any process starts.
   const commands = nodeCommands(
     (version) => launchSpecs(options, layout, version),
     options.versions,

@@ -2,17 +2,16 @@ import { connect, type Socket } from 'node:net';
 import type { LinkGate } from './link-gate.ts';
 import { Pipe } from './link-pipe.ts';
 
-/** The peer port of `to`. */
+/** The peer address of the link's destination node. */
 export interface LinkTarget {
   readonly host: string;
   readonly port: number;
 }
 
 /**
- * One connection that `from` dialled, and its continuation to `to`. While the gate is closed nothing
- * crosses: no bytes, no FIN, no RST, and no dial. Streams are delivered whole or reset, never with a
- * gap: a side that broke takes the bytes still held with it, and the other side sees a reset. On a slow
- * link that reset waits as long as any byte would.
+ * A proxied connection from node `from` to node `to`. While the link is cut, no data, FIN, RST or
+ * new connection crosses. A stream never has a gap: when one side breaks, its held bytes are
+ * dropped and the other side is reset. On a slow link, that reset is delayed like data.
  */
 export class LinkConnection {
   readonly #gate: LinkGate;
@@ -22,15 +21,15 @@ export class LinkConnection {
   readonly #forth: Pipe;
   #up: Socket | undefined;
   #back: Pipe | undefined;
-  /** A side was reset or could not be reached, or a reset was asked for: the rest has to follow. */
+  /** True once a side was reset or unreachable, or a reset was requested. */
   #isBroken = false;
   #isResetByOrder = false;
-  /** Runs while a reset is on its way over a slow link. */
+  /** Pending while a reset is delayed by a slow link. */
   #timer: NodeJS.Timeout | undefined;
 
   /**
-   * @param down - as accepted from `from`, with `allowHalfOpen`
-   * @param onGone - called once, when nothing is left of it
+   * @param down - the socket accepted from `from`, with `allowHalfOpen`
+   * @param onGone - called once, after both sockets have closed
    */
   constructor(down: Socket, options: { gate: LinkGate; target: LinkTarget; onGone: () => void }) {
     this.#down = down;
@@ -43,13 +42,13 @@ export class LinkConnection {
     if (this.#gate.isOpen) this.#dial();
   }
 
-  /** The link has just been cut. */
+  /** Called when the link is cut. */
   hold(): void {
     this.#forth.hold();
     this.#back?.hold();
   }
 
-  /** The link has just been healed: everything that happened meanwhile happens now. */
+  /** Called when the link is healed. Delivers everything that happened during the cut. */
   release(): void {
     if (this.#isBroken) {
       this.#end();
@@ -57,14 +56,14 @@ export class LinkConnection {
       this.#forth.pump();
       this.#back?.pump();
     } else if (this.#forth.sourceHasEnded && this.#forth.isEmpty) {
-      // Opened and given up during the cut, without a word: nothing there to deliver.
+      // The client connected and closed during the cut without sending data.
       this.#down.end();
     } else {
       this.#dial();
     }
   }
 
-  /** A delay or a throttle of the link has just ended. */
+  /** Called when a delay or throttle is removed from the link. */
   hurry(): void {
     this.#forth.hurry();
     this.#back?.hurry();
@@ -72,9 +71,9 @@ export class LinkConnection {
   }
 
   /**
-   * Resets both sides; when the link is cut, at the heal.
+   * Resets both sides, or defers the reset until the heal if the link is cut.
    *
-   * @returns whether it did so now, and there was something to reset
+   * @returns whether an intact connection was reset immediately
    */
   reset(): boolean {
     const wasBroken = this.#isBroken;
@@ -91,7 +90,7 @@ export class LinkConnection {
     this.#up?.resetAndDestroy();
   }
 
-  /** What a break leads to, once it may cross. */
+  /** Propagates a broken connection to both sides. */
   #end(): void {
     if (this.#isResetByOrder) this.#gate.count('resets', 1);
     this.#isResetByOrder = false;
@@ -104,17 +103,17 @@ export class LinkConnection {
     this.#back = new Pipe(up, this.#gate, this.#gate.back);
     this.#back.attach(this.#down);
     this.#watch(up);
-    // Not before: a socket that is still connecting would take bytes that a cut could not hold.
+    // Attach only now: a connecting socket would buffer bytes that a cut could not hold back.
     up.once('connect', () => {
       this.#forth.attach(up);
     });
   }
 
   #watch(socket: Socket): void {
-    // What went wrong does not matter to the other side: `close` follows, and it passes on a reset.
+    // A `close` event follows every error and propagates a reset to the other side.
     socket.on('error', () => {});
     socket.on('close', (hadError) => {
-      // A clean end has gone its way through the pipes already, in order behind the last byte.
+      // The pipes have already forwarded a clean close, after the last byte.
       if (hadError || !this.#hasEndedBothWays(socket)) this.#hasBroken();
       if (this.#down.destroyed && (this.#up === undefined || this.#up.destroyed)) {
         this.#stopTimers();
@@ -129,14 +128,14 @@ export class LinkConnection {
     clearTimeout(this.#timer);
   }
 
-  /** A side is gone before its time: the other one hears of it when the link lets it. */
+  /** Handles an abrupt close. The other side is reset as soon as the link allows. */
   #hasBroken(): void {
     const isNews = !this.#isBroken;
     this.#isBroken = true;
     if (isNews && this.#gate.isOpen) this.#endInTime();
   }
 
-  /** Not before any byte that is still on its way over a slow link. */
+  /** Resets the connection after the link's maximum delay, so the reset never overtakes data. */
   #endInTime(): void {
     clearTimeout(this.#timer);
     const dueMs = this.#gate.dueMsMax();

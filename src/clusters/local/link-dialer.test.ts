@@ -6,7 +6,7 @@ import { claimPorts } from './ports.ts';
 import { readSocksGreeting, readSocksLogin, readSocksRequest } from './socks.ts';
 import { dial, type End, letPassWhatCan, openServer, until } from './testing/link-ends.ts';
 
-// Generous: a busy machine is no bug.
+// The timeout allows for a busy machine.
 vi.setConfig({ testTimeout: 60_000 });
 
 const [n1, n2] = [nodeId('n1'), nodeId('n2')];
@@ -19,7 +19,7 @@ function connectTo(...address: readonly number[]): Buffer {
   return Buffer.from([5, 1, 0, 1, ...address, 9, 76]);
 }
 
-/** A table with the links between n1 and n2, whose addresses are 192.0.2.1 and 192.0.2.2. */
+/** Opens the links between n1 and n2, whose advertised addresses are 192.0.2.1 and 192.0.2.2. */
 async function openTable() {
   const { ports, ...claimed } = await claimPorts(5);
   onTestFinished(() => claimed[Symbol.asyncDispose]());
@@ -43,7 +43,7 @@ async function openTable() {
   return { table, server, port };
 }
 
-/** Each word after the answer to the one before. */
+/** Sends each message after the response to the previous one. */
 async function say(end: End, words: readonly Buffer[]): Promise<void> {
   for (const word of words) {
     const before = end.bytes;
@@ -52,7 +52,7 @@ async function say(end: End, words: readonly Buffer[]): Promise<void> {
   }
 }
 
-test('who dials a common address through the proxy is on its own link to that node', async () => {
+test("a SOCKS connection to a node's advertised address uses the link from the caller to that node", async () => {
   const { table, server, port } = await openTable();
   const from = await dial(port);
   await say(from, [GREETING, LOGIN, connectTo(192, 0, 2, 2)]);
@@ -65,7 +65,7 @@ test('who dials a common address through the proxy is on its own link to that no
   expect(table.traffic({ from: n2, to: n1 })).toMatchObject({ connections: 0 });
 });
 
-test('a cut link accepts what is dialled so, and holds it until the heal', async () => {
+test('a cut link accepts a SOCKS connection and holds its data until the heal', async () => {
   const { table, server, port } = await openTable();
   table.cut(1, [{ from: n1, to: n2 }]);
   const from = await dial(port);
@@ -78,12 +78,12 @@ test('a cut link accepts what is dialled so, and holds it until the heal', async
 });
 
 test.each<[string, readonly Buffer[], string]>([
-  ['a stranger', [GREETING, Buffer.from('\x01\x02n9\x00', 'latin1')], '\x05\x02\x01\x01'],
-  ['who does not say who it is', [Buffer.from([5, 1, 0])], '\x05\xff'],
-  ['itself', [GREETING, LOGIN, connectTo(192, 0, 2, 1)], `${LOGGED_IN}\x05\x04`],
-  ['an address of nobody', [GREETING, LOGIN, connectTo(10, 0, 0, 1)], `${LOGGED_IN}\x05\x04`],
+  ['an unknown user', [GREETING, Buffer.from('\x01\x02n9\x00', 'latin1')], '\x05\x02\x01\x01'],
+  ['a client without a login', [Buffer.from([5, 1, 0])], '\x05\xff'],
+  ['a connection to the caller itself', [GREETING, LOGIN, connectTo(192, 0, 2, 1)], `${LOGGED_IN}\x05\x04`],
+  ['an unknown destination', [GREETING, LOGIN, connectTo(10, 0, 0, 1)], `${LOGGED_IN}\x05\x04`],
   ['another protocol', [Buffer.from('GET / HTTP/1.1\r\n\r\n')], ''],
-])('%s is refused, and its connection ended', async (_, words, answer) => {
+])('the SOCKS proxy rejects %s and closes the connection', async (_, words, answer) => {
   const { port } = await openTable();
   const from = await dial(port);
   const seen: Buffer[] = [];
@@ -96,7 +96,7 @@ test.each<[string, readonly Buffer[], string]>([
   expect(seen.length > 0).toBe(answer !== '');
 });
 
-test('each part of the handshake waits for its last byte, however it arrives', () => {
+test('each SOCKS message is parsed only once its last byte has arrived', () => {
   const name = Buffer.from([5, 1, 0, 3, 2, 110, 50, 9, 76]);
   const parts = [
     [GREETING, readSocksGreeting, { knowsLogin: true, bytes: 4 }],

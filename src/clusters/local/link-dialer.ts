@@ -4,14 +4,14 @@ import type { Link, NodeId } from '../../contracts/names.ts';
 import { HOST, type DialerSpec } from './protocol.ts';
 import { readSocksGreeting, readSocksLogin, readSocksRequest, SOCKS } from './socks.ts';
 
-/** More than any greeting, login and request together. */
+/** An upper bound on the size of a SOCKS greeting, login and request together. */
 const HANDSHAKE_BYTES_MAX = 1024;
 
 /**
- * One SOCKS5 proxy for all nodes, for stores whose members have one address for everybody: such an
- * address cannot say whose link it is. Who dials says so by the user name, and what is dialled says to whom;
- * behind the handshake the connection is one of that link's. That is answered at once, link cut or not: it
- * accepts connections and holds them.
+ * A SOCKS5 proxy shared by all nodes, for stores whose members advertise one address to all peers.
+ * The user name identifies the source node and the destination address identifies the target, which
+ * together select the link. The handshake succeeds even if the link is cut; the link then holds the
+ * connection.
  */
 export class LinkDialer implements Disposable {
   readonly #server: Server;
@@ -22,7 +22,7 @@ export class LinkDialer implements Disposable {
     this.#server = createServer({ allowHalfOpen: true }, (socket) => {
       this.#greeting.add(socket);
       const done = (): boolean => this.#greeting.delete(socket);
-      // Whoever gives up in the middle of it wanted nothing of a link yet.
+      // A connection that fails during the handshake does not belong to any link yet.
       socket.on('error', () => {});
       socket.once('close', done);
       shakeHands(socket, nodes, (link) => {
@@ -33,8 +33,8 @@ export class LinkDialer implements Disposable {
   }
 
   /**
-   * @param take - gives the connection to its link
-   * @throws the operating system's error, with `code` and `port`, when it cannot listen
+   * @param take - hands a connection to its link
+   * @throws the system error, with `code` and `port`, when listening fails
    */
   static async listen(
     spec: DialerSpec,
@@ -46,14 +46,14 @@ export class LinkDialer implements Disposable {
     return dialer;
   }
 
-  /** Stops listening. Connections that links took are theirs. */
+  /** Stops listening. Connections that were handed to links stay open. */
   [Symbol.dispose](): void {
     this.#server.close();
     for (const socket of this.#greeting) socket.destroy();
   }
 }
 
-/** Each step answers the one before: a client sends nothing ahead. */
+/** Performs the server side of the SOCKS5 handshake. Clients wait for each step's response. */
 function shakeHands(
   socket: Socket,
   nodes: ReadonlyMap<string, NodeId>,

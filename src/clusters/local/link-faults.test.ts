@@ -5,14 +5,14 @@ import type { Throttle } from './link-gate.ts';
 import { PORTION_BYTES } from './link-pipe.ts';
 import { connectThrough, dial, letPassWhatCan, openLink, until } from './testing/link-ends.ts';
 
-// Generous: a busy machine is no bug.
+// The timeout allows for a busy machine.
 vi.setConfig({ testTimeout: 60_000 });
 
-/** No test waits for it: what arrives did not wait. */
+/** A delay longer than any test, so data that arrives was not subject to it. */
 const FOREVER = { delayNs: 3_600 * SECOND, jitterNs: 600 * SECOND };
 const SHORT = { delayNs: 20 * MILLISECOND, jitterNs: 20 * MILLISECOND };
 
-test('on a slow link each chunk arrives, late and in order, both ways, and counts as delayed', async () => {
+test('a slow link delivers all data in order in both directions and counts it as delayed', async () => {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
   link.proxy.slow(SHORT);
@@ -21,7 +21,7 @@ test('on a slow link each chunk arrives, late and in order, both ways, and count
   for (let i = 0; i < 40; i++) {
     from.socket.write(`${i},`);
     sent += `${i},`;
-    // Chunks of their own, each with its own jitter.
+    // Send separate chunks, so that each gets its own jitter.
     await new Promise((resolve) => setImmediate(resolve));
   }
   from.socket.end();
@@ -30,7 +30,7 @@ test('on a slow link each chunk arrives, late and in order, both ways, and count
   expect(link.proxy.traffic()).toMatchObject({ delayedBytes: 2 * sent.length, heldBytes: 0 });
 });
 
-test('what waits on a slow link goes on at once when it is slow no more: bytes, then FIN', async () => {
+test("removing a link's delay immediately delivers the waiting data and then the FIN", async () => {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
   link.proxy.slow(FOREVER);
@@ -43,11 +43,11 @@ test('what waits on a slow link goes on at once when it is slow no more: bytes, 
   link.proxy.hurry(FOREVER);
   await until(() => expect([to.text, to.hasFin]).toEqual(['hello-one-two', true]));
   await until(() => expect(from.text).toBe('welcome-back'));
-  // They were let go before their time, and nothing but delays that were kept counts.
+  // Bytes that were released early do not count as delayed.
   expect(link.proxy.traffic().delayedBytes).toBe(0);
 });
 
-test('of several delays the longest counts; when it ends the others do, for what waits too', async () => {
+test('the longest delay on a link applies, and removing it reschedules waiting data', async () => {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
   link.proxy.slow(SHORT);
@@ -68,7 +68,7 @@ test('of several delays the longest counts; when it ends the others do, for what
   expect(link.proxy.traffic().delayedBytes).toBe(1);
 });
 
-test('a cut holds what has waited long enough, and what a slow link lets go', async () => {
+test('a cut holds delayed data even after its delay has passed or been removed', async () => {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
   link.proxy.slow(SHORT);
@@ -93,13 +93,13 @@ test('a cut holds what has waited long enough, and what a slow link lets go', as
   await until(() => expect(to.text).toBe('hello-held-late'));
 });
 
-test('back-pressure: a slow link keeps a few megabytes in flight, then stops reading', async () => {
+test('a slow link buffers a few megabytes and then applies back-pressure', async () => {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
   link.proxy.slow(FOREVER);
   const bytes = 64 * 1024 * 1024;
   from.socket.write(randomBytes(bytes));
-  // A cut counts what waits when it begins; without a turn of the event loop in it it changes nothing.
+  // An instantaneous cut counts the waiting bytes as held and has no other effect.
   const waiting = (): number => {
     const before = link.proxy.traffic().heldBytes;
     link.proxy.hold();
@@ -115,7 +115,7 @@ test('back-pressure: a slow link keeps a few megabytes in flight, then stops rea
   await until(() => expect(to.bytes).toBe('hello'.length + bytes));
 });
 
-test('an RST waits on a slow link like everything else', async () => {
+test('a slow link delays an RST like any data', async () => {
   for (const victim of ['from', 'to'] as const) {
     const link = await openLink();
     const ends = await connectThrough(link);
@@ -130,7 +130,7 @@ test('an RST waits on a slow link like everything else', async () => {
   }
 });
 
-test('a reset ends every connection on both sides, and new ones are made at once', async () => {
+test('a link reset closes every connection on both sides and allows new connections', async () => {
   const link = await openLink();
   const connections = [await connectThrough(link), await connectThrough(link)];
   expect(link.proxy.reset()).toBe(2);
@@ -142,7 +142,7 @@ test('a reset ends every connection on both sides, and new ones are made at once
   expect(link.proxy.traffic()).toMatchObject({ connections: 3, resets: 2 });
 });
 
-test('a reset does not wait on a slow link: whatever is under way there is lost', async () => {
+test('a link reset is immediate on a slow link and drops the data in flight', async () => {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
   link.proxy.slow(FOREVER);
@@ -153,7 +153,7 @@ test('a reset does not wait on a slow link: whatever is under way there is lost'
   expect(to.text).toBe('hello');
 });
 
-test('a reset of a cut link happens at the heal, once, also to connections held undialled', async () => {
+test('a reset of a cut link happens once at the heal, also for connections opened during the cut', async () => {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
   link.proxy.hold();
@@ -175,7 +175,7 @@ test('a reset of a cut link happens at the heal, once, also to connections held 
   expect(link.server.ends.length).toBe(1);
 });
 
-test('an RST that came during the cut is no reset of ours', async () => {
+test('an RST that a node sent during a cut is not counted as an injected reset', async () => {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
   link.proxy.hold();
@@ -187,17 +187,17 @@ test('an RST that came during the cut is no reset of ours', async () => {
   expect(link.proxy.traffic().resets).toBe(0);
 });
 
-/** It is busy with a byte for a second. */
+/** At this rate, each byte occupies the link for a second. */
 const HARDLY: Throttle = { bytesPerSecond: 1 };
 const GREETING = 'hello'.length;
 
-test('on a narrow link a portion goes on at a time, and the rest at once when it is narrow no more', async () => {
+test('a throttled link sends one packet at a time, and the rest as soon as the throttle is removed', async () => {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
   link.proxy.narrow(HARDLY);
   from.socket.end(randomBytes(PORTION_BYTES * 3));
   to.socket.write('-back');
-  // The first finds it free; it is busy with that for longer than this test lasts.
+  // The first packet is sent immediately and occupies the link for longer than the test.
   await until(() => expect(to.bytes).toBe(GREETING + PORTION_BYTES));
   await until(() => expect(from.text).toBe('welcome-back'));
   await letPassWhatCan();
@@ -207,7 +207,7 @@ test('on a narrow link a portion goes on at a time, and the rest at once when it
   await until(() => expect([to.bytes, to.hasFin]).toEqual([GREETING + 3 * PORTION_BYTES, true]));
 });
 
-test('what waited for its turn on a narrow link counts, and arrives whole; the narrowest throttle counts', async () => {
+test('the lowest bandwidth limit applies, and throttled data is counted and arrives intact', async () => {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
   link.proxy.narrow({ bytesPerSecond: 1e9 });
@@ -216,11 +216,11 @@ test('what waited for its turn on a narrow link counts, and arrives whole; the n
   from.socket.write(all);
   await until(() => expect(to.bytes).toBe(GREETING + all.length));
   expect(to.digest()).toBe(createHash('sha256').update('hello').update(all).digest('hex'));
-  // All but what found it free, as the first did.
+  // All packets count except those that found the link idle, such as the first.
   expect(link.proxy.traffic().throttledBytes).toBeGreaterThan(PORTION_BYTES);
   expect(link.proxy.traffic().delayedBytes).toBe(0);
   link.proxy.narrow(HARDLY);
-  // That takes the link for longer than this test lasts.
+  // These bytes occupy the link for longer than the test.
   const long = 'x'.repeat(120);
   from.socket.write(long);
   const bytes = GREETING + all.length + long.length;

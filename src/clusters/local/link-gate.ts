@@ -2,29 +2,29 @@ import type { LinkDelay, LinkTraffic } from '../../contracts/cluster.ts';
 import { assert } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 
-/** What a proxy sees; packets are the kernel's. */
+/** The counters that a proxy can measure. Only the kernel sees packets. */
 type Figure = Exclude<keyof LinkTraffic, 'lostPackets'>;
 
-/** One direction of a link, which all of its connections share. */
+/** One direction of a link, shared by all of its connections. */
 export interface Lane {
-  /** Until then, by `performance.now()`, it is busy with what it carries; of a link that is narrow. */
+  /** On a throttled link, the `performance.now()` time at which the lane becomes idle. */
   freeMs: number;
 }
 
-/** Known by its identity. */
+/** A bandwidth limit. Throttles are compared by object identity. */
 export interface Throttle {
   readonly bytesPerSecond: number;
 }
 
-/** Whether a link lets anything through, and how slowly; and its books. */
+/** The fault state of a link (cuts, delays and throttles) and its traffic counters. */
 export class LinkGate {
-  /** How many cuts hold it. */
+  /** The number of active cuts. */
   #holders = 0;
   readonly #delays = new Set<LinkDelay>();
-  /** The longest of them. */
+  /** The longest active delay. */
   #delay: LinkDelay | undefined;
   readonly #throttles = new Set<Throttle>();
-  /** To the node that is dialled, and back. */
+  /** The directions to the destination node and back. */
   readonly forth: Lane = { freeMs: 0 };
   readonly back: Lane = { freeMs: 0 };
   readonly #books = {
@@ -44,20 +44,20 @@ export class LinkGate {
     return this.#delay !== undefined;
   }
 
-  /** @returns whether it was open until now */
+  /** Adds a cut. Returns whether the link was open before. */
   hold(): boolean {
     this.#holders += 1;
     return this.#holders === 1;
   }
 
-  /** @returns whether it is open now */
+  /** Removes a cut. Returns whether the link is now open. */
   release(): boolean {
-    assert(this.#holders > 0, 'released a link that nobody holds');
+    assert(this.#holders > 0, 'released a link that is not cut');
     this.#holders -= 1;
     return this.isOpen;
   }
 
-  /** @param delay - known by its identity */
+  /** Adds a delay. Delays are compared by object identity. */
   slow(delay: LinkDelay): void {
     this.#delays.add(delay);
     this.#delay = longest(this.#delays);
@@ -68,7 +68,9 @@ export class LinkGate {
     this.#delay = longest(this.#delays);
   }
 
-  /** When what arrives now may go on, by `performance.now()`; 0: at once. */
+  /**
+   * Returns the `performance.now()` time at which to forward data that arrives now, or 0 for now.
+   */
   dueMs(): number {
     if (this.#delay === undefined) return 0;
     const { delayNs, jitterNs } = this.#delay;
@@ -76,7 +78,7 @@ export class LinkGate {
     return performance.now() + waitNs / MILLISECOND;
   }
 
-  /** When at the latest what arrives now may go on; 0: at once. */
+  /** Returns the upper bound of `dueMs`, with maximum jitter. */
   dueMsMax(): number {
     if (this.#delay === undefined) return 0;
     return performance.now() + (this.#delay.delayNs + this.#delay.jitterNs) / MILLISECOND;
@@ -88,11 +90,11 @@ export class LinkGate {
 
   widen(throttle: Throttle): void {
     this.#throttles.delete(throttle);
-    // How long it is busy was reckoned with that one: those that remain may carry it in no time.
+    // The busy time was computed with the removed limit, so discard it.
     for (const lane of [this.forth, this.back]) lane.freeMs = 0;
   }
 
-  /** The least of them; undefined when it carries whatever comes. */
+  /** The lowest active bandwidth limit, or undefined if there is none. */
   get bytesPerSecond(): number | undefined {
     return this.#throttles.size === 0
       ? undefined

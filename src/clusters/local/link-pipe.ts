@@ -1,25 +1,24 @@
 import type { Socket } from 'node:net';
 import type { Lane, LinkGate } from './link-gate.ts';
 
-/** How much one direction of one connection keeps in memory before it stops reading. */
+/** The amount that one direction of a connection buffers before it stops reading. */
 const PENDING_BYTES_MAX = 64 * 1024;
-/** So much at a time goes over a narrow link, as in a packet: a heartbeat waits for no whole snapshot. */
+/** The packet size on a throttled link, so that a heartbeat need not wait for a whole snapshot. */
 export const PORTION_BYTES: number = 1_400;
-/** The same while the link is slow: otherwise a delay would be a narrow bandwidth, too. */
+/** The buffer limit on a slow link. A small buffer would turn a delay into a bandwidth limit. */
 const SLOW_PENDING_BYTES_MAX = 4 * 1024 * 1024;
 
 /**
- * One direction of one connection. What it reads waits here until the gate is open and its time has
- * come, and goes on in order, one write at a time: so at most one chunk (64 KiB) is out of its hands
- * but not yet in the kernel when a cut begins. That chunk counts as having crossed, like what the
- * kernel already has.
+ * One direction of a connection. Data is buffered until the link is open and its delay has passed,
+ * then forwarded in order with one write at a time. So when a cut starts, at most one chunk (64
+ * KiB) is between this buffer and the kernel; that chunk counts as delivered.
  */
 export class Pipe {
   readonly #source: Socket;
   readonly #gate: LinkGate;
   readonly #lane: Lane;
   readonly #pending: Buffer[] = [];
-  /** When each of them may go on, see `LinkGate.dueMs`. */
+  /** The time at which each pending chunk may be forwarded (see `LinkGate.dueMs`). */
   readonly #dueMs: number[] = [];
   #pendingBytes = 0;
   #sink: Socket | undefined;
@@ -27,9 +26,9 @@ export class Pipe {
   #sourceHasEnded = false;
   #endDueMs = 0;
   #sinkWasEnded = false;
-  /** The next in line found the link busy. */
+  /** True if the next chunk had to wait for bandwidth. */
   #hasQueued = false;
-  /** Runs while the next in line waits for its time. */
+  /** Pending while the next chunk is not yet due. */
   #timer: NodeJS.Timeout | undefined;
 
   constructor(source: Socket, gate: LinkGate, lane: Lane) {
@@ -41,7 +40,7 @@ export class Pipe {
       this.#dueMs.push(gate.dueMs());
       this.#pendingBytes += chunk.length;
       if (!gate.isOpen) gate.count('heldBytes', chunk.length);
-      // Back-pressure: the kernel's buffers fill up behind us, as they would behind a real cut.
+      // Apply back-pressure, so that the kernel's buffers fill up as in a real partition.
       if (this.#isFull) source.pause();
       this.pump();
     });
@@ -69,12 +68,12 @@ export class Pipe {
     this.pump();
   }
 
-  /** The gate has just closed: what was read and not written counts as held. */
+  /** Called when the link is cut. Counts the buffered bytes as held. */
   hold(): void {
     this.#gate.count('heldBytes', this.#pendingBytes);
   }
 
-  /** A delay or a throttle has just ended: nothing waits longer than what arrives now. */
+  /** Called when a delay or throttle is removed. Caps each wait at the remaining maximum delay. */
   hurry(): void {
     const dueMsMax = this.#gate.dueMsMax();
     this.#dueMs.forEach((dueMs, i) => {
@@ -86,7 +85,6 @@ export class Pipe {
     this.pump();
   }
 
-  /** Nothing will go through any more. */
   close(): void {
     clearTimeout(this.#timer);
   }
@@ -112,13 +110,15 @@ export class Pipe {
     if (dueMs > 0) this.#gate.count('delayedBytes', portion.length);
     sink.write(portion, (error) => {
       this.#isWriting = false;
-      // An error also closes the sink, and that is where it is dealt with.
+      // An error also closes the sink, and the connection's close handler deals with it.
       if (!error) this.pump();
     });
     if (!this.#isFull && this.#source.isPaused()) this.#source.resume();
   }
 
-  /** As much of the next in line as may go on now; undefined when the link is busy. */
+  /**
+   * Dequeues as much of the next chunk as the bandwidth allows, or undefined if the link is busy.
+   */
   #take(next: Buffer): Buffer | undefined {
     const { bytesPerSecond } = this.#gate;
     const isWhole = bytesPerSecond === undefined || next.length <= PORTION_BYTES;
@@ -146,7 +146,7 @@ export class Pipe {
     return this.#pendingBytes >= (isWaiting ? SLOW_PENDING_BYTES_MAX : PENDING_BYTES_MAX);
   }
 
-  /** If not, pumps again when it is. */
+  /** Returns whether the time has passed, and otherwise schedules `pump` for that time. */
   #isDue(dueMs: number): boolean {
     const leftMs = dueMs - performance.now();
     if (leftMs <= 0) return true;

@@ -5,10 +5,10 @@ import { LinkProxy } from './link-proxy.ts';
 import { HOST } from './protocol.ts';
 import { connectThrough, dial, End, letPassWhatCan, openLink, until } from './testing/link-ends.ts';
 
-// Generous: a busy machine is no bug.
+// The timeout allows for a busy machine.
 vi.setConfig({ testTimeout: 60_000 });
 
-test('a link carries bytes both ways, half-closes, and counts what it carried', async () => {
+test('a link forwards data and half-closes in both directions, and counts the bytes', async () => {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
   from.socket.end('bye');
@@ -27,19 +27,19 @@ test('a link carries bytes both ways, half-closes, and counts what it carried', 
   });
 });
 
-test('several megabytes both ways survive repeated cuts, whole and in order', async () => {
+test('several megabytes in both directions arrive intact and in order despite repeated cuts', async () => {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
   const rounds = 12;
   const piece = 512 * 1024;
   const [forth, back] = [randomBytes(rounds * piece), randomBytes(rounds * piece)];
   const write = (socket: Socket, data: Buffer): void => {
-    // Odd parts, so that chunks do not line up with anything.
+    // Use an odd write size, so that chunks do not align with any buffer.
     for (let at = 0; at < data.length; at += 7_919) socket.write(data.subarray(at, at + 7_919));
   };
   let isCutDue = false;
   let heldBefore = 0;
-  // In the middle of the streams: as soon as the first bytes of a round arrive.
+  // Cut in mid-stream, as soon as the first bytes of a round arrive.
   const cutInTheMiddle = (): void => {
     if (!isCutDue) return;
     isCutDue = false;
@@ -56,7 +56,7 @@ test('several megabytes both ways survive repeated cuts, whole and in order', as
     write(from.socket, forth.subarray(round * piece, half));
     write(to.socket, back.subarray(round * piece, half));
     await until(() => expect(link.proxy.isCut).toBe(true));
-    // Of the first halves more or less has crossed; of these nothing does before the heal.
+    // Part of the first halves has crossed. The second halves must wait for the heal.
     write(from.socket, forth.subarray(half, (round + 1) * piece));
     write(to.socket, back.subarray(half, (round + 1) * piece));
     await until(() => expect(link.proxy.traffic().heldBytes).toBeGreaterThan(heldBefore));
@@ -73,7 +73,7 @@ test('several megabytes both ways survive repeated cuts, whole and in order', as
   expect(from.digest()).toBe(sha('welcome', back));
 });
 
-test('no byte crosses during a cut, in either direction; the heal delivers all of them', async () => {
+test('no data crosses a cut link in either direction, and the heal delivers all of it', async () => {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
   link.proxy.hold();
@@ -87,10 +87,10 @@ test('no byte crosses during a cut, in either direction; the heal delivers all o
   await until(() => expect([to.text, from.text]).toEqual(['hello-request', 'welcome-answer']));
 });
 
-test('bytes that were read but not yet written when the cut began are held', async () => {
+test('a cut holds the bytes that the proxy has read but not yet written', async () => {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
-  // `to` does not read, so that the proxy gets stuck with bytes in its hands.
+  // `to` stops reading, so that data accumulates in the proxy.
   to.socket.pause();
   from.socket.write(randomBytes(32 * 1024 * 1024));
   let [last, repeats] = [-1, 0];
@@ -105,7 +105,7 @@ test('bytes that were read but not yet written when the cut began are held', asy
   expect(link.proxy.traffic().heldBytes).toBeGreaterThan(0);
   to.socket.resume();
   await letPassWhatCan();
-  // What the kernel had, and the one chunk that was being written, arrive; nothing after them.
+  // Only the kernel's buffers and the chunk that was being written arrive.
   await until(() => expect(to.bytes).toBe(crossed));
   await letPassWhatCan();
   expect(to.bytes).toBe(crossed);
@@ -113,7 +113,7 @@ test('bytes that were read but not yet written when the cut began are held', asy
   await until(() => expect(to.bytes).toBe(32 * 1024 * 1024 + 5));
 });
 
-test('back-pressure: a cut link stops reading', async () => {
+test('a cut link applies back-pressure by no longer reading', async () => {
   const link = await openLink();
   const { from } = await connectThrough(link);
   link.proxy.hold();
@@ -151,7 +151,7 @@ test('an RST does not cross during a cut, and resets the other side at the heal'
   }
 });
 
-test('a stream whose end was lost in the cut is reset, not continued: no byte after a gap', async () => {
+test('a stream that lost data during a cut is reset instead of continuing after a gap', async () => {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
   link.proxy.hold();
@@ -164,7 +164,7 @@ test('a stream whose end was lost in the cut is reset, not continued: no byte af
   expect(to.text).toBe('hello');
 });
 
-test('both sides may die during the cut; the heal leaves nothing behind', async () => {
+test('a link works after the heal even if both sides of a connection closed during the cut', async () => {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
   link.proxy.hold();
@@ -176,7 +176,7 @@ test('both sides may die during the cut; the heal leaves nothing behind', async 
   expect(next.to.error).toBeUndefined();
 });
 
-test('connections that are opened during a cut are held without a dial, then served', async () => {
+test('connections opened during a cut are held and reach the destination after the heal', async () => {
   const link = await openLink();
   link.proxy.hold();
   const from = await dial(link.port);
@@ -188,12 +188,12 @@ test('connections that are opened during a cut are held without a dial, then ser
   expect(link.server.ends).toEqual([]);
   link.proxy.release();
   await until(() => expect(link.server.ends.map((end) => end.text)).toEqual(['knock']));
-  // The other one was given up in silence: it is not dialled, only ended.
+  // The connection that closed without data is ended and never reaches the destination.
   await until(() => expect([silent.hasFin, silent.isClosed]).toEqual([true, true]));
   expect(link.server.ends.length).toBe(1);
 });
 
-test('overlapping cuts: the link is open when the last of them is healed', async () => {
+test('a link with overlapping cuts reopens when the last cut is healed', async () => {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
   link.proxy.hold();
@@ -208,7 +208,7 @@ test('overlapping cuts: the link is open when the last of them is healed', async
   await until(() => expect(to.text).toBe('hello!'));
 });
 
-test('a node that is down is felt as a reset at once, also when it went down during a cut', async () => {
+test('connections to a stopped node are reset, even if the node stopped during a cut', async () => {
   const link = await openLink();
   const { from } = await connectThrough(link);
   link.proxy.hold();
@@ -225,7 +225,7 @@ test('a node that is down is felt as a reset at once, also when it went down dur
   await until(() => expect(end.error).toBe('ECONNRESET'));
 });
 
-test('disposal resets what is open and frees the port', async () => {
+test('disposing of a link proxy resets open connections and frees the port', async () => {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
   await link.proxy[Symbol.asyncDispose]();

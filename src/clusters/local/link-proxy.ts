@@ -8,13 +8,13 @@ import { HOST, type LinkSpec } from './protocol.ts';
 /**
  * The directed link between two nodes: a TCP proxy that `from` dials instead of `to`'s peer port.
  *
- * While it is cut nothing crosses in either direction of its connections (`to`'s own connections run
- * through the link of the opposite direction): no bytes, no FIN, no RST, no dial upstream. It stops
- * reading, so that back-pressure builds up; new connections are accepted and held. At the heal all of
- * that happens, in order; a stream that cannot be continued whole is reset.
+ * While the link is cut, no data, FIN, RST or upstream connection crosses in either direction of
+ * its connections (those that `to` opens use the opposite link). The proxy stops reading to create
+ * back-pressure, and accepts and holds new connections. The heal delivers everything in order, and
+ * resets any stream that would have a gap.
  *
- * While it is slow each chunk, FIN and RST waits its time in it, counted from its arrival; connections
- * are made at once. While it is narrow what is too much waits in line.
+ * A slow link delays each chunk, FIN and RST from its arrival, but connects immediately. A
+ * throttled link queues excess data.
  */
 export class LinkProxy implements AsyncDisposable {
   readonly #server: Server;
@@ -27,7 +27,7 @@ export class LinkProxy implements AsyncDisposable {
     this.#server = createServer({ allowHalfOpen: true }, (down) => this.take(down));
   }
 
-  /** @throws the operating system's error, with `code` and `port`, when it cannot listen */
+  /** @throws the system error, with `code` and `port`, when listening fails */
   static async listen(spec: Omit<LinkSpec, 'from' | 'to'>): Promise<LinkProxy> {
     const { targetHost: host = HOST, targetPort: port } = spec;
     const proxy = new LinkProxy({ host, port });
@@ -36,7 +36,7 @@ export class LinkProxy implements AsyncDisposable {
     return proxy;
   }
 
-  /** @param down - a connection of `from`'s that came another way; with `allowHalfOpen`, and nobody reads it */
+  /** @param down - a socket from node `from`, with `allowHalfOpen` and no other reader */
   take(down: Socket): void {
     const connection = new LinkConnection(down, {
       gate: this.#gate,
@@ -51,49 +51,48 @@ export class LinkProxy implements AsyncDisposable {
     return !this.#gate.isOpen;
   }
 
-  /** Cuts, at once. Cuts are counted: the link is open again when each has been released. */
+  /** Cuts the link immediately. It reopens when every cut has been released. */
   hold(): void {
     if (!this.#gate.hold()) return;
     for (const connection of this.#connections) connection.hold();
   }
 
-  /** Takes back one `hold`; the last one heals. */
+  /** Releases one cut. Releasing the last cut heals the link. */
   release(): void {
     if (!this.#gate.release()) return;
     for (const connection of this.#connections) connection.release();
   }
 
-  /** Delays what arrives from now on. The longest delay counts. */
+  /** Delays data that arrives from now on. The longest active delay applies. */
   slow(delay: LinkDelay): void {
     this.#gate.slow(delay);
   }
 
-  /** Takes back that very delay: what still waits does so as if it had arrived now. */
+  /** Removes a delay. Waiting data is rescheduled as if it had just arrived. */
   hurry(delay: LinkDelay): void {
     this.#gate.hurry(delay);
     for (const connection of this.#connections) connection.hurry();
   }
 
-  /** Carries so much at most from now on. The narrowest throttle counts. */
+  /** Limits the bandwidth. The lowest active limit applies. */
   narrow(throttle: Throttle): void {
     this.#gate.narrow(throttle);
   }
 
-  /** Takes back that very throttle. */
   widen(throttle: Throttle): void {
     this.#gate.widen(throttle);
     for (const connection of this.#connections) connection.hurry();
   }
 
-  /** Resets every connection, or at the heal while it is cut. @returns how many now */
+  /** Resets all connections and returns their number. On a cut link, this waits for the heal. */
   reset(): number {
     return [...this.#connections].filter((connection) => connection.reset()).length;
   }
 
   /**
-   * Since it listens, both directions of its connections together. `forwardedBytes` were handed to the
-   * receiving side's socket; `heldBytes` are those that a cut made wait (up to 64 KiB for each
-   * direction of a connection, then it stops reading), whether they were delivered later or not.
+   * Returns the counters for both directions since the proxy started. `forwardedBytes` were written
+   * to the receiver's socket. `heldBytes` were held by a cut (up to 64 KiB per direction of a
+   * connection), whether or not they were delivered later.
    */
   traffic(): LinkTraffic {
     return this.#gate.traffic();

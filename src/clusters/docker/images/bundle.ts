@@ -6,8 +6,8 @@ import { build } from 'esbuild';
 import { defined } from '../../../lib/assert.ts';
 
 /**
- * A program of ours with all that it imports, as one module that needs nothing but Node: the same text wherever
- * Gong is, and wherever it is called.
+ * Bundles a program into one module that needs only Node. The output does not depend on the install
+ * location or the working directory.
  */
 export async function bundle(source: URL): Promise<string> {
   const file = realpathSync(fileURLToPath(source));
@@ -22,21 +22,21 @@ export async function bundle(source: URL): Promise<string> {
     write: false,
     metafile: true,
     logLevel: 'silent',
-    // The text names its sources, as they are found from here.
+    // esbuild writes source paths into the bundle relative to this directory.
     absWorkingDir: root,
-    // Packages in the older format ask for Node's modules by `require`.
+    // CommonJS packages load Node's modules with `require`.
     banner: {
       js: "import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);",
     },
   });
-  let { text } = defined(outputFiles[0], 'one file comes out of it');
+  let { text } = defined(outputFiles[0], 'esbuild produces one file');
   for (const name of Object.keys(metafile.inputs)) {
     text = text.replaceAll(name, () => nameFrom(own, root + name));
   }
   return text;
 }
 
-/** What a source is called in the program: packages lie here for some, and there for others. */
+/** Returns a source path that is independent of where packages are installed. */
 function nameFrom(directory: string, file: string): string {
   const [, inPackage] = /^.*\/(node_modules\/.*)$/.exec(file) ?? [];
   return inPackage ?? path.relative(directory, file);

@@ -5,9 +5,9 @@ import { promisify } from 'node:util';
 const run = promisify(execFile);
 
 /**
- * Runs a program of this machine to its end; resolves to what it printed, in English and plain.
+ * Runs a local program in the C locale and returns its stdout.
  *
- * @param signal - ends it; rejects when it is gone
+ * @param signal - kills the program; the promise rejects once the program has exited
  */
 export async function output(
   program: string,
@@ -23,7 +23,7 @@ export async function output(
   try {
     return (await running).stdout;
   } catch (error) {
-    // One that was asked to end may still write where its caller wants to clean up.
+    // Wait for the exit, because the program may still write to files that the caller removes.
     const { child } = running;
     const isGone = child.pid === undefined || child.exitCode !== null || child.signalCode !== null;
     if (!isGone) await once(child, 'exit');

@@ -4,19 +4,19 @@ import path from 'node:path';
 import { UserError } from '../../../lib/user-error.ts';
 import { output } from './command.ts';
 
-/** What an image takes from Debian. */
+/** The Debian packages that an image needs. */
 export interface Packages {
   readonly names: readonly string[];
-  /** `trixie`; by default the machine's own, whatever that is. */
+  /** A Debian suite such as `trixie`. The default is this machine's suite. */
   readonly suite?: string;
 }
 
 /**
- * Unpacks packages, and all that they depend on, into a directory: a root file system with everything
- * below `usr`. Nothing is installed on this machine, and no rights are needed.
+ * Unpacks packages and their dependencies into a merged-`/usr` root file system and returns its
+ * path. This installs nothing on the machine and needs no privileges.
  *
- * @param scratch - an empty directory for what is fetched
- * @throws UserError (`infrastructure`, GONG-E205) when they are not to be had
+ * @param scratch - an empty directory for downloads
+ * @throws UserError (`infrastructure`, GONG-E205) when the packages cannot be downloaded
  */
 export async function unpackPackages(
   packages: Packages,
@@ -36,7 +36,7 @@ export async function unpackPackages(
     await output('dpkg-deb', ['--extract', file, root]);
     await rm(file);
   }
-  // Packages of older suites still have files outside of `usr`.
+  // Packages of older suites still have files outside `usr`.
   for (const name of ['bin', 'sbin', 'lib', 'lib64']) {
     const [old, merged] = [path.join(root, name), path.join(root, 'usr', name)];
     await mkdir(merged, { recursive: true });
@@ -53,7 +53,7 @@ async function download(
   signal: AbortSignal | undefined,
 ): Promise<void> {
   const options = [
-    // As if nothing were installed: so everything that they need is named, and no lock is taken.
+    // With an empty dpkg status, apt downloads all dependencies. No lock is needed.
     'Dir::State::status=/dev/null',
     'Debug::NoLocking=1',
     `Dir::Cache=${scratch}`,
@@ -67,7 +67,7 @@ async function download(
     await output('apt-get', [...install, ...flags, ...packages.names], signal);
   };
   if (packages.suite === undefined) {
-    // The machine's own lists, if it has some that are fresh enough.
+    // Try the machine's own package lists first; they may be missing or stale.
     const isDone = await fetchAll([]).then(
       () => true,
       () => false,
@@ -83,18 +83,18 @@ async function download(
   await fetchAll(own);
 }
 
-/** The machine's own source of Debian, with another suite's name in it. */
+/** Returns apt options that select a suite on this machine's Debian mirror. */
 async function sourcesOf(suite: string | undefined, scratch: string): Promise<readonly string[]> {
   if (suite === undefined) return [];
   const uri = await debianMirror();
-  if (uri === undefined) throw new Error('no source of Debian packages in /etc/apt');
+  if (uri === undefined) throw new Error('no Debian mirror is configured in /etc/apt');
   const keyring = '/usr/share/keyrings/debian-archive-keyring.gpg';
   const list = path.join(scratch, 'suite.list');
   await writeFile(list, `deb [signed-by=${keyring}] ${uri} ${suite} main\n`);
   return [`Dir::Etc::sourcelist=${list}`, 'Dir::Etc::sourceparts=-'];
 }
 
-/** Where this machine gets Debian's packages from; undefined when it has no such source. */
+/** Returns the URL of this machine's Debian mirror, if it has one. */
 export async function debianMirror(): Promise<string | undefined> {
   for await (const file of glob('/etc/apt/{sources.list,sources.list.d/*.{list,sources}}')) {
     const text = await readFile(file, 'utf8');
@@ -110,13 +110,13 @@ function notToBeHad({ names, suite }: Packages, cause: unknown): UserError {
   return new UserError({
     kind: 'infrastructure',
     code: 'GONG-E205',
-    what: `Debian's packages are not to be had: ${names.join(', ')}${suite === undefined ? '' : ` of ${suite}`}`,
+    what: `could not download Debian packages: ${names.join(', ')}${suite === undefined ? '' : ` from ${suite}`}`,
     why: isDebian
       ? (said.split('\n').find((line) => line.startsWith('E: ')) ?? said).replace(/^E: /, '')
-      : 'no image registry answers the engine, and this machine has no apt-get to build without one',
+      : 'Docker cannot reach an image registry, and this machine has no apt-get to build without one',
     fix: isDebian
-      ? 'see that `apt-get update` works here, or that the engine reaches a registry (`docker pull node`)'
-      : 'give the engine access to an image registry: `docker pull node` must work',
+      ? 'check that `apt-get update` works, or that Docker can reach a registry (`docker pull node`)'
+      : 'give Docker access to an image registry: `docker pull node` must work',
     cause,
   });
 }

@@ -5,14 +5,14 @@ import { abortedBy, sendTar } from './image-archive.ts';
 import type { BuildSite, Inputs } from './index.ts';
 import { below } from './tar.ts';
 
-/** Where no registry is in reach, some name servers take long to say so. */
+/** Without a reachable registry, some DNS servers take long to fail. */
 const REGISTRY_MS_MAX = 3_000;
 
 /**
- * Makes an image of official ones.
+ * Builds an image from official base images.
  *
- * @param mirror - where an image is to be had: see `fromHub`
- * @returns why it was not made: no registry answers, or the build failed; undefined when it was
+ * @param mirror - maps an image name to the name to pull
+ * @returns the reason for a failure (no registry, or a build error), or undefined on success
  */
 export async function buildFromOfficial(
   engine: Engine,
@@ -33,7 +33,7 @@ export async function buildFromOfficial(
     const why = await whyNotToBeHad(engine, base, site.signal);
     if (why !== undefined) return why;
   }
-  site.onProgress?.(`${name}: building it of ${bases.join(', ')}`);
+  site.onProgress?.(`${name}: building from ${bases.join(', ')}`);
   const directory = path.join(site.scratch, 'context');
   await mkdir(directory);
   await writeFile(path.join(directory, 'Dockerfile'), `${dockerfile}\nLABEL gong.image=${name}\n`);
@@ -45,14 +45,14 @@ export async function buildFromOfficial(
     engine.docker.buildImage(tar, {
       t: tag,
       forcerm: true,
-      // What it installs is to be today's.
+      // A forced build must install current packages.
       nocache: site.isForced === true,
       ...abortedBy(site.signal),
     }),
   );
 }
 
-/** Docker Hub, or what stands in its place here: testcontainers' own variable names it. */
+/** Applies testcontainers' Docker Hub mirror prefix to an image name, if the variable is set. */
 export function fromHub(image: string): string {
   const prefix = process.env['TESTCONTAINERS_HUB_IMAGE_NAME_PREFIX'];
   const isOnHub = !/^[^/]*[.:][^/]*\//.test(image);
@@ -75,12 +75,12 @@ async function whyNotToBeHad(
   const limit = AbortSignal.timeout(REGISTRY_MS_MAX);
   const abortSignal = signal === undefined ? limit : AbortSignal.any([limit, signal]);
   const { promise, resolve } = Promise.withResolvers<Error | null>();
-  // By `getImage(…).distribution()` it could not be given up.
+  // `getImage(…).distribution()` cannot be aborted.
   docker.modem.dial(
     { path: `/distribution/${image}/json`, method: 'GET', abortSignal, statusCodes: { 200: true } },
     resolve,
   );
   const error = await promise;
-  if (limit.aborted) return `no registry answered for ${image}`;
+  if (limit.aborted) return `no registry responded for ${image}`;
   return error?.message.replace(/^\(HTTP code \d+\) [^-]*- /, '').trim();
 }

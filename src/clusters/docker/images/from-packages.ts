@@ -19,7 +19,7 @@ import { type Layer, layerOf, loadImage, packLayer } from './image-archive.ts';
 import type { BuildSite, Inputs } from './index.ts';
 import { RootFileSystem } from './root-file-system.ts';
 
-/** Makes an image without any registry: of Debian's packages, this Node, and our programs. */
+/** Builds an image without a registry, from Debian packages, this Node and Gong's programs. */
 export async function buildFromPackages(
   engine: Engine,
   inputs: Inputs,
@@ -43,7 +43,7 @@ export async function buildFromPackages(
     }
     layers.push(await packLayer(directory, `${directory}.tar`));
   }
-  site.onProgress?.(`${name}: loading it into the engine`);
+  site.onProgress?.(`${name}: loading the image into Docker`);
   const labels = { 'gong.image': name };
   const { architecture } = engine;
   const { command = ['/bin/sh'], env } = recipe;
@@ -52,8 +52,8 @@ export async function buildFromPackages(
 }
 
 /**
- * What comes from packages is kept on this machine: an image of a changed program is made in a second, also
- * without a network, and is the same however often it is made.
+ * Builds the layer of Debian packages and caches it. Rebuilding an image after a code change then
+ * takes a second, works offline and is reproducible.
  */
 async function packagesLayer(engine: Engine, inputs: Inputs, site: BuildSite): Promise<Layer> {
   const { recipe, name } = inputs;
@@ -64,7 +64,7 @@ async function packagesLayer(engine: Engine, inputs: Inputs, site: BuildSite): P
   const kept = path.join(cache, 'layers', `${key}.tar`);
   if (existsSync(kept) && site.isForced !== true) return layerOf(kept);
 
-  site.onProgress?.(`${name}: fetching Debian's ${recipe.packages.names.join(', ')}`);
+  site.onProgress?.(`${name}: downloading Debian packages ${recipe.packages.names.join(', ')}`);
   const from = await unpackPackages(
     recipe.packages,
     path.join(site.scratch, 'packages'),
@@ -81,7 +81,7 @@ async function packagesLayer(engine: Engine, inputs: Inputs, site: BuildSite): P
   if (recipe.hasNode) await root.addLibrariesOf(process.execPath);
   await linkApplets(to);
   await mkdir(path.dirname(kept), { recursive: true });
-  // Whoever does the same at the same time writes the same bytes: the last one stays.
+  // Concurrent builds write identical bytes, so it does not matter which rename wins.
   const unfinished = `${kept}.${process.pid}`;
   try {
     await packLayer(to, unfinished);
@@ -92,7 +92,7 @@ async function packagesLayer(engine: Engine, inputs: Inputs, site: BuildSite): P
   return layerOf(kept);
 }
 
-/** What programs expect to find. */
+/** Creates the standard directories and files that programs expect. */
 async function makeSkeleton(root: string): Promise<void> {
   for (const name of ['bin', 'sbin', 'lib', 'lib64']) {
     await mkdir(path.join(root, 'usr', name), { recursive: true });
@@ -104,7 +104,7 @@ async function makeSkeleton(root: string): Promise<void> {
   await writeFile(path.join(root, 'etc/group'), 'root:x:0:\n');
 }
 
-/** Busybox is every program whose name it is called by, but for those that are there themselves. */
+/** Links each BusyBox applet to the binary, unless a real program has that name. */
 async function linkApplets(root: string): Promise<void> {
   const busybox = path.join(root, 'usr/bin/busybox');
   for (const applet of (await output(busybox, ['--list'])).trim().split('\n')) {

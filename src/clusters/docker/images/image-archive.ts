@@ -7,14 +7,13 @@ import { pipeline } from 'node:stream/promises';
 import type { Engine } from '../engine.ts';
 import { below, type Entry, tarOf, writeTar } from './tar.ts';
 
-/** One layer of an image, as a tar file. */
 export interface Layer {
   readonly file: string;
-  /** `sha256:…` of that file: what an image knows it by. */
+  /** The file's `sha256:…` digest, by which an image refers to the layer. */
   readonly diffId: string;
 }
 
-/** Packs a directory: the same content gives the same bytes. */
+/** Packs a directory reproducibly: the same content gives the same bytes. */
 export async function packLayer(directory: string, file: string): Promise<Layer> {
   await writeTar(below(directory), file);
   return layerOf(file);
@@ -27,11 +26,10 @@ export async function layerOf(file: string): Promise<Layer> {
 }
 
 export interface ImageParts {
-  /** `gong/raft:5d41402abc4b`. */
+  /** For example `gong/raft:5d41402abc4b`. */
   readonly tag: string;
-  /** The lowest first. */
+  /** The base layer comes first. */
   readonly layers: readonly Layer[];
-  /** `amd64`. */
   readonly architecture: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly command: readonly string[];
@@ -42,8 +40,8 @@ const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 const CREATED = '1970-01-01T00:00:00Z';
 
 /**
- * Loads an image into the engine. `docker import` and builds stamp the time into it; this says that it was
- * made in 1970, so that the same layers give the same image.
+ * Loads an image with a creation time of 1970, so that the same layers give the same image id.
+ * `docker import` and `docker build` would record the current time.
  */
 export async function loadImage(
   { docker }: Engine,
@@ -76,14 +74,12 @@ export async function loadImage(
     ],
     (tar) => docker.loadImage(tar, { quiet: true, ...abortedBy(signal) }),
   );
-  if (why !== undefined) throw new Error(`the engine refused ${tag}: ${why}`);
+  if (why !== undefined) throw new Error(`Docker rejected image ${tag}: ${why}`);
 }
 
 /**
- * Packs files on the way to the engine. It answers 200 before it has read anything; what went wrong stands
- * in the answer.
- *
- * @returns what went wrong; undefined when nothing did
+ * Streams a tar archive to the engine and returns its error message, if any. The engine sends
+ * status 200 before it reads the archive, so errors appear only in the response body.
  */
 export async function sendTar(
   entries: Iterable<Entry> | AsyncIterable<Entry>,
@@ -96,12 +92,12 @@ export async function sendTar(
     const said = lines.map((line): { readonly error?: string } => JSON.parse(line));
     return said.find(({ error }) => error !== undefined)?.error?.trim();
   } finally {
-    // Nobody reads what it still has to say.
+    // The engine may not have read the whole archive.
     tar.destroy();
   }
 }
 
-/** As the engine's client takes it. */
+/** Returns Dockerode's option for an abort signal. */
 export function abortedBy(signal: AbortSignal | undefined): { readonly abortSignal?: AbortSignal } {
   return signal === undefined ? {} : { abortSignal: signal };
 }

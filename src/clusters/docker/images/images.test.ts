@@ -14,13 +14,13 @@ import { ensureImage, imageNamed, type Inputs } from './index.ts';
 import { type ImageName, recipeFor, RECIPES } from './recipes.ts';
 import { below, tarOf } from './tar.ts';
 
-/** Packages come over the network, and this may be a busy machine. */
+/** Builds download packages, possibly on a busy machine. */
 const BUILD_MS_MAX = 240_000;
 
 const scratch = await mkdtemp(path.join(tmpdir(), 'gong-images-test-'));
 afterAll(() => rm(scratch, { recursive: true }));
 
-test('a layer knows nothing of when, by whom and in which order its files were written', async () => {
+test("a layer's digest does not depend on file times, umask or creation order", async () => {
   const write = async (
     directory: string,
     names: readonly string[],
@@ -45,7 +45,7 @@ test('a layer knows nothing of when, by whom and in which order its files were w
   expect(one?.diffId).not.toBe(other?.diffId);
 });
 
-test('an archive holds files, programs, links and long names, and nothing that a system added', async () => {
+test('a tar archive preserves files, executables, symlinks and long names, without extra attributes', async () => {
   const directory = `${scratch}/packed`;
   const long = `${'long/'.repeat(30)}${'name'.repeat(30)}`;
   await mkdir(path.join(directory, path.dirname(long)), { recursive: true });
@@ -66,9 +66,9 @@ test('an archive holds files, programs, links and long names, and nothing that a
   expect(new Set(attributes.flat())).toEqual(new Set(['path']));
 });
 
-test('a program is the same from whatever folder it is taken', async () => {
+test('a bundle is identical regardless of the install directory', async () => {
   const texts: string[] = [];
-  // In the second one packages lie further up.
+  // In the second layout, `node_modules` is in an ancestor directory.
   for (const [folder, packages] of [
     ['folder/gong', 'folder/gong'],
     ['other/place/gong', 'other'],
@@ -88,7 +88,7 @@ test('a program is the same from whatever folder it is taken', async () => {
   expect(texts[0]).toBe(texts[1]);
 });
 
-test('etcd 3.4 has an image of its own for arm64, and is told to run there', () => {
+test('etcd 3.4 uses a separate arm64 image and sets ETCD_UNSUPPORTED_ARCH', () => {
   const official = (name: ImageName, architecture: string): string =>
     recipeFor(name, architecture).official.join('\n');
   expect(official('etcd:3.4', 'amd64')).toContain('quay.io/coreos/etcd:v3.4.23 ');
@@ -99,7 +99,7 @@ test('etcd 3.4 has an image of its own for arm64, and is told to run there', () 
   expect(official('etcd:3.5', 'arm64')).toBe(official('etcd:3.5', 'amd64'));
 });
 
-test('a mirror of Docker Hub stands in for it, and for no other registry', () => {
+test('the Docker Hub mirror prefix applies only to Docker Hub images', () => {
   vi.stubEnv('TESTCONTAINERS_HUB_IMAGE_NAME_PREFIX', 'registry.example/hub');
   try {
     expect(fromHub('node:26')).toBe('registry.example/hub/node:26');
@@ -110,7 +110,7 @@ test('a mirror of Docker Hub stands in for it, and for no other registry', () =>
   }
 });
 
-test('an image that is not known is refused with the names of those that are', async () => {
+test('an unknown image name causes an error that lists the known images', async () => {
   await expect(ensureImage({} as never, 'rfat')).rejects.toMatchObject({
     code: 'GONG-E206',
     kind: 'usage',
@@ -118,9 +118,9 @@ test('an image that is not known is refused with the names of those that are', a
   });
 });
 
-describe.skipIf(!hasEngine)('with an engine', () => {
+describe.skipIf(!hasEngine)('with a Docker engine', () => {
   test(
-    'made twice, from nothing, an image is the same one',
+    'two clean builds from the same inputs give the same image id',
     { timeout: BUILD_MS_MAX },
     async () => {
       const engine = engineHere();
@@ -146,7 +146,7 @@ describe.skipIf(!hasEngine)('with an engine', () => {
         ] as const) {
           const own = path.join(scratch, tag);
           await mkdir(own);
-          // The second is made without what was kept of the first, the third of what the second kept.
+          // The second build starts with an empty cache, and the third reuses the second's cache.
           const cache = path.join(scratch, tag === 'a' ? 'cache-a' : 'cache-b');
           vi.stubEnv('XDG_CACHE_HOME', cache);
           await buildFromPackages(engine, inputs(tag, text), { scratch: own });
@@ -167,7 +167,7 @@ describe.skipIf(!hasEngine)('with an engine', () => {
   );
 
   test(
-    'every Dockerfile of official images builds, on a base of ours in their place',
+    "every recipe's Dockerfile builds on a stub base image",
     { timeout: BUILD_MS_MAX },
     async () => {
       const engine = engineHere();
@@ -192,7 +192,7 @@ describe.skipIf(!hasEngine)('with an engine', () => {
           [
             'FROM ours',
             `RUN printf '#!/bin/sh\\necho "$@" >>/asked\\n' >/usr/bin/apt-get && chmod +x /usr/bin/apt-get`,
-            // Empty files stand for the programs, so that copying them takes no time.
+            // Empty files replace the programs, so that copying them is fast.
             'RUN cd /usr/local/bin && rm node && touch node etcd etcdctl /bin/consul',
           ],
           () => base.tag,
@@ -202,7 +202,7 @@ describe.skipIf(!hasEngine)('with an engine', () => {
           asked.push(image);
           return planted;
         };
-        // Dockerfiles that begin alike are built in turn, so that they share the engine's cache.
+        // Dockerfiles with the same first step are built sequentially, to share the build cache.
         const alike = Map.groupBy(
           Object.keys(RECIPES).map(imageNamed),
           (name) => RECIPES[name].official[1],
@@ -233,7 +233,7 @@ describe.skipIf(!hasEngine)('with an engine', () => {
     },
   );
 
-  test('where no registry answers, that is the reason', { timeout: BUILD_MS_MAX }, async () => {
+  test('a build from official images reports an unreachable registry as the reason for its failure', { timeout: BUILD_MS_MAX }, async () => {
     const inputs = {
       name: 'reaper',
       tag: 'gong-test/none:1',
@@ -249,7 +249,7 @@ describe.skipIf(!hasEngine)('with an engine', () => {
   });
 
   test(
-    'raft: this Node, the reference node, clocks that lie',
+    'the raft image contains this Node version, the reference node and libfaketime',
     { timeout: BUILD_MS_MAX },
     async () => {
       const engine = engineHere();
@@ -270,7 +270,7 @@ describe.skipIf(!hasEngine)('with an engine', () => {
   );
 
   test(
-    'tools: either iptables, addresses, queues, file systems',
+    'the tools image contains working iptables, ip, tc and file system tools',
     { timeout: BUILD_MS_MAX },
     async () => {
       const engine = engineHere();

@@ -10,56 +10,55 @@ import { buildFromOfficial } from './from-official.ts';
 import { buildFromPackages } from './from-packages.ts';
 import { type ImageName, type Recipe, recipeFor, RECIPES } from './recipes.ts';
 
-/** An image that the engine has. */
+/** An image that is present in the engine. */
 export interface Image {
   readonly name: ImageName;
-  /** `gong/raft:5d41402abc4b`: another one for other inputs. */
+  /** For example `gong/raft:5d41402abc4b`. The suffix is a hash of the inputs. */
   readonly tag: string;
-  /** `sha256:…`, of all that it holds: for the manifest of a run. */
+  /** The `sha256:…` image id, which the run manifest records. */
   readonly id: string;
-  /** False when the engine had it already. */
+  /** False when the image already existed. */
   readonly isNew: boolean;
 }
 
 export interface EnsureOptions {
-  /** Make it again although it is there, of images or packages as they are today. */
+  /** Rebuilds an existing image from current base images or packages. */
   readonly isForced?: boolean;
-  /** What it is made of; by default official images where a registry answers, else Debian's packages. */
+  /** By default, official images are used if a registry responds, and otherwise Debian packages. */
   readonly source?: ImageSource | undefined;
-  /** Ends what is under way. */
   readonly signal?: AbortSignal | undefined;
-  /** Told what takes time. */
+  /** Called with a progress line before each slow step. */
   readonly onProgress?: ((line: string) => void) | undefined;
 }
 
 export type ImageSource = 'official' | 'packages';
 
 export interface BuildSite extends EnsureOptions {
-  /** An empty directory. */
+  /** An empty working directory. */
   readonly scratch: string;
 }
 
-/** What goes into an image, read and hashed. */
+/** The resolved inputs of an image, with the tag that their hash determines. */
 export interface Inputs {
   readonly name: ImageName;
   readonly recipe: Recipe;
   readonly tag: string;
-  /** The text of our programs, by the path in the image. */
+  /** The bundled source of Gong's programs, by path in the image. */
   readonly programs: ReadonlyMap<string, string>;
 }
 
-/** Changes with the way in which images are put together, so that older ones are not taken for the same. */
+/** Increment this when the way images are assembled changes, to invalidate old tags. */
 const LAYOUT = 2;
 
 const underWay = new WeakMap<Engine, Map<ImageName, Promise<Image>>>();
 
 /**
- * Makes an image unless the engine has it, of the same inputs. Whoever does so at the same time in another
- * process makes one that does the same: no harm is done.
+ * Builds an image unless the engine has one with the same inputs. Concurrent builds in other
+ * processes are harmless, because they produce an equivalent image.
  *
- * @param name - one of `RECIPES`; `etcd` is the newest
- * @throws UserError - GONG-E206 (`usage`): no such image; GONG-E205 (`infrastructure`): what it is made of
- *   is not to be had
+ * @param name - a key of `RECIPES`; `etcd` means the newest version
+ * @throws UserError: GONG-E206 (`usage`) for an unknown name, GONG-E205 (`infrastructure`) when the
+ *   packages cannot be downloaded
  */
 export async function ensureImage(
   engine: Engine,
@@ -81,7 +80,7 @@ export async function ensureImage(
   }
 }
 
-/** The image that a run would use now, if the engine has it: nothing is made. */
+/** Returns the image that a run would use, if it exists. Never builds. */
 export async function findImage(engine: Engine, name: ImageName): Promise<Image | undefined> {
   const { tag } = await inputsOf(engine, name);
   const id = await idOf(engine, tag);
@@ -96,9 +95,9 @@ export function imageNamed(name: string): ImageName {
   throw new UserError({
     kind: 'usage',
     code: 'GONG-E206',
-    what: `Gong has no image ${name}`,
-    why: `it has ${Object.keys(RECIPES).join(', ')}`,
-    fix: 'gong image build makes them all, gong image build NAME one',
+    what: `unknown image ${name}`,
+    why: `the known images are ${Object.keys(RECIPES).join(', ')}`,
+    fix: 'run gong image build for all images, or gong image build NAME for one',
   });
 }
 
@@ -117,9 +116,9 @@ async function make(engine: Engine, name: ImageName, options: EnsureOptions): Pr
     await rm(scratch, { recursive: true, force: true });
   }
   const made = await idOf(engine, tag);
-  if (made === undefined) throw new Error(`the engine took ${tag} and does not have it`);
+  if (made === undefined) throw new Error(`image ${tag} is missing from Docker after a successful build`);
   if (before !== undefined && before !== made) {
-    // It has no name any more. Whoever uses it keeps it.
+    // The old image has lost its tag. Docker keeps it if a container still uses it.
     await engine.docker
       .getImage(before)
       .remove()
@@ -136,12 +135,12 @@ async function build(engine: Engine, inputs: Inputs, site: BuildSite): Promise<v
       throw new UserError({
         kind: 'infrastructure',
         code: 'GONG-E208',
-        what: `the image ${inputs.name} could not be made of official ones`,
+        what: `could not build image ${inputs.name} from official images`,
         why,
-        fix: 'see that `docker pull busybox` works, or leave out --from official',
+        fix: 'check that `docker pull busybox` works, or omit --from official',
       });
     }
-    site.onProgress?.(`${inputs.name}: made here, since official images are not to be had: ${why}`);
+    site.onProgress?.(`${inputs.name}: building from packages, because official images are unavailable: ${why}`);
   }
   site.signal?.throwIfAborted();
   await buildFromPackages(engine, inputs, site);
@@ -149,7 +148,7 @@ async function build(engine: Engine, inputs: Inputs, site: BuildSite): Promise<v
 
 const SCRATCH = 'gong-image-';
 
-/** A build that was killed leaves its files. */
+/** Removes the working directories of builds that were killed. */
 async function removeScratchOfTheDead(): Promise<void> {
   for (const name of await readdir(tmpdir())) {
     const pid = Number(new RegExp(`^${SCRATCH}(\\d+)-`).exec(name)?.[1]);
@@ -165,10 +164,10 @@ async function inputsOf({ architecture }: Engine, name: ImageName): Promise<Inpu
   for (const [file, source] of Object.entries(recipe.programs)) {
     programs.set(file, await bundle(source));
   }
-  // Its 150 MB are not read again for every run: two builds of one version differ in size.
+  // Hashing Node's 150 MB for every run would be slow; builds of one version differ in size.
   const node = recipe.hasNode ? [process.version, (await stat(process.execPath)).size] : [];
   const hash = createHash('sha256');
-  // Not where the sources of programs are: what they say is among the inputs.
+  // Hash the programs' contents, not their source paths.
   const { programs: _sources, ...made } = recipe;
   hash.update(JSON.stringify([LAYOUT, architecture, made, [...programs], node]));
   const [repository = name, version] = name.split(':');

@@ -1,37 +1,36 @@
 import type { Packages } from './debian-packages.ts';
 
-/** What an image is made of. Its base is Debian's programs, taken from packages or an official image. */
+/** Describes how to build an image. All fields are hashed into the image tag. */
 export interface Recipe {
   readonly about: string;
   readonly packages: Packages;
-  /** What is kept of the packages, as globs; the libraries that it needs come by themselves. */
+  /** Globs of the package files to include. Their shared libraries are added automatically. */
   readonly files: readonly string[];
-  /** Node, the version that runs Gong, is `/usr/local/bin/node`. */
+  /** Whether the Node binary that runs Gong is installed as `/usr/local/bin/node`. */
   readonly hasNode: boolean;
   /** A user besides root, with a group of the same name and id. */
   readonly user?: { readonly name: string; readonly id: number };
-  /** Programs of ours, each as one file: where it goes, and where its source is. */
+  /** Gong's programs to bundle, as a map from the path in the image to the source file. */
   readonly programs: Readonly<Record<string, URL>>;
-  /** What a container runs that is told nothing else; by default a shell. */
+  /** The default command. Without it, a container runs a shell. */
   readonly command?: readonly string[];
-  /** What programs find in their environment. */
   readonly env?: Readonly<Record<string, string>>;
-  /** The same by a Dockerfile, of official images: for where a registry answers. `gong/` is our programs. */
+  /** An equivalent Dockerfile based on official images. `gong/` holds the bundled programs. */
   readonly official: readonly string[];
-  /** What is different on a machine of that kind. */
+  /** Overrides for the arm64 architecture. */
   readonly arm64?: Partial<Recipe>;
 }
 
-/** The recipe for machines of a kind: `amd64`, `arm64`. */
+/** Returns the recipe for an architecture (`amd64` or `arm64`). */
 export function recipeFor(name: ImageName, architecture: string): Recipe {
   const { arm64, ...recipe } = RECIPES[name];
   return architecture === 'arm64' ? { ...recipe, ...arm64 } : recipe;
 }
 
-/** What a shell script needs, in one file without libraries. */
+/** A static binary with all the utilities that shell scripts need. */
 const BUSYBOX = 'usr/bin/busybox';
 
-/** With the names of all that busybox can do, but for those that are there themselves. */
+/** Returns a Dockerfile step that installs packages and links the missing BusyBox applets. */
 function install(...names: readonly string[]): string {
   return [
     'RUN apt-get update',
@@ -45,7 +44,7 @@ const NODE_IMAGE = `node:${process.versions.node}-bookworm-slim`;
 /** A shell, and the libraries that Node needs. */
 const NODE_PACKAGES = ['busybox-static', 'libstdc++6', 'libatomic1'];
 
-/** `etcd` is made of another release of Debian for each version. */
+/** Each etcd version comes from a different Debian release. */
 function etcd(release: string, suite: string): Recipe {
   const programs = '/usr/local/bin/etcd /usr/local/bin/etcdctl';
   const officialOf = (tag: string, ...more: readonly string[]): readonly string[] => [
@@ -57,7 +56,7 @@ function etcd(release: string, suite: string): Recipe {
     'ENTRYPOINT []',
     'CMD ["/bin/sh"]',
   ];
-  // Before 3.5 an image was for one kind of machine, and etcd refused to start on this one unless it was told.
+  // Before 3.5, etcd images were single-architecture and refused arm64 without this variable.
   const env = { ETCD_UNSUPPORTED_ARCH: 'arm64' };
   const onArm = {
     env,
@@ -82,7 +81,7 @@ function etcd(release: string, suite: string): Recipe {
   };
 }
 
-/** A server's official image, with Node and our programs added. */
+/** Returns a Dockerfile that adds Node and Gong's programs to a server's official image. */
 function withNode(image: string): readonly string[] {
   return [
     `FROM ${image}`,
@@ -94,7 +93,7 @@ function withNode(image: string): readonly string[] {
   ];
 }
 
-/** The same for all images with Node: so the engine keeps that once. */
+/** Images with Node share these packages, so that the engine stores the layer only once. */
 const NODE = {
   packages: { names: ['busybox-static', 'libfaketime', 'libstdc++6', 'libatomic1'] },
   files: [BUSYBOX, 'usr/lib/*/faketime/*.so.1'],
@@ -106,7 +105,7 @@ const POSTGRES = 'usr/lib/postgresql/15';
 export type ImageName =
   'raft' | 'tools' | 'etcd:3.4' | 'etcd:3.5' | 'consul' | 'redis' | 'postgres' | 'reaper';
 
-/** By the names that `gong image build` takes. */
+/** The recipes, by the names that `gong image build` accepts. */
 export const RECIPES: Readonly<Record<ImageName, Recipe>> = {
   raft: {
     about: 'the reference node (/gong/raft.mjs), Node, libfaketime',
@@ -134,7 +133,7 @@ export const RECIPES: Readonly<Record<ImageName, Recipe>> = {
       'usr/sbin/{ip,tc,losetup}',
       'usr/sbin/{mke2fs,mkfs.ext4,e2fsck,fsck.ext4,tune2fs,debugfs,resize2fs}',
       'etc/mke2fs.conf',
-      // Shuts down a file system of any kind, as a power failure does.
+      // xfs_io can shut down any file system type, which simulates a power failure.
       'usr/sbin/xfs_io',
     ],
     hasNode: false,
@@ -192,7 +191,7 @@ export const RECIPES: Readonly<Record<ImageName, Recipe>> = {
     ...NODE,
     programs: { 'gong/reaper.mjs': new URL('../reaper/main.ts', import.meta.url) },
     command: ['node', '/gong/reaper.mjs'],
-    // It speaks the same protocol.
+    // Ryuk implements the same protocol as Gong's reaper.
     official: ['FROM testcontainers/ryuk:0.14.0'],
   },
 };

@@ -14,13 +14,12 @@ import { assert } from '../../../lib/assert.ts';
 import { output } from './command.ts';
 
 /**
- * Copies programs out of unpacked packages into an image's layer, each with the shared libraries that it
- * needs and no more. Everything lies below `usr` in both.
+ * Copies programs from unpacked packages into a layer, with only the shared libraries they need.
  */
 export class RootFileSystem {
   readonly #from: string;
   readonly #to: string;
-  /** The packages' own loader of programs: it knows what they need, whatever this machine runs. */
+  /** The packages' own dynamic loader, which resolves libraries independently of this machine. */
   readonly #loader: string;
   readonly #done = new Set<string>();
 
@@ -30,27 +29,27 @@ export class RootFileSystem {
     this.#loader = loader;
   }
 
-  /** @param from - the packages, which have `libc6` among them; `to` - where the layer grows */
+  /** @param from - unpacked packages that include `libc6`; `to` is the layer's directory */
   static async open({ from, to }: { from: string; to: string }): Promise<RootFileSystem> {
     const root = await realpath(from);
     const [loader] = globSync('usr/lib/*/ld-linux*.so.*', { cwd: root });
-    assert(loader !== undefined, 'the packages have no loader of programs');
+    assert(loader !== undefined, 'the packages contain no dynamic loader');
     const layer = new RootFileSystem(root, to, path.join(root, loader));
-    // Programs ask for it by a shorter name.
+    // Programs refer to the loader through a symlink.
     await layer.add(['usr/lib*/ld-linux*']);
     return layer;
   }
 
-  /** @param patterns - globs below the root, such as `usr/sbin/mkfs.*`; each must match something */
+  /** @param patterns - globs relative to the root, such as `usr/sbin/mkfs.*`; each must match */
   async add(patterns: readonly string[]): Promise<void> {
     for (const pattern of patterns) {
       const found = globSync(pattern, { cwd: this.#from });
-      assert(found.length > 0, `no package has ${pattern}`);
+      assert(found.length > 0, `no package contains ${pattern}`);
       for (const name of found) await this.#copy(name);
     }
   }
 
-  /** Adds the libraries that a program needs, which may lie elsewhere. */
+  /** Adds the shared libraries of a program, which need not be part of the packages. */
   async addLibrariesOf(program: string): Promise<void> {
     const isDynamic = await output(this.#loader, ['--verify', program]).then(
       () => true,
@@ -66,7 +65,7 @@ export class RootFileSystem {
     }
   }
 
-  /** A link is copied with what it points to, a directory with what it holds. */
+  /** Copies a file, a symlink with its target, or a directory with its contents. */
   async #copy(name: string, { isLibrary = false } = {}): Promise<void> {
     if (this.#done.has(name)) return;
     this.#done.add(name);
@@ -85,7 +84,7 @@ export class RootFileSystem {
     }
   }
 
-  /** The name below `usr` of what a link points to: it may say `/lib/…`. */
+  /** Resolves a symlink target, which may start with `/lib`, to its path under `usr`. */
   async #resolve(name: string, target: string): Promise<string> {
     const full = target.startsWith('/')
       ? path.join(this.#from, target)

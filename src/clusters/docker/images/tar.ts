@@ -5,11 +5,11 @@ import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { type Header, pack, type Pack } from 'tar-stream';
 
-/** Something in an archive: a text, or what a path of this machine leads to. */
+/** A tar entry, whose content is either a string or a local path. */
 export type Entry =
   { readonly name: string; readonly text: string } | { readonly name: string; readonly at: string };
 
-/** All that is below a directory, in the order of names. */
+/** Yields all entries under a directory, recursively and sorted by name. */
 export async function* below(directory: string, prefix = ''): AsyncGenerator<Entry, void, void> {
   const found = await readdir(directory, { withFileTypes: true });
   for (const one of found.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
@@ -20,8 +20,8 @@ export async function* below(directory: string, prefix = ''): AsyncGenerator<Ent
 }
 
 /**
- * Packs files. Times, owners and the maker's umask leave no trace, and neither does what a system adds to its
- * files: macOS's own `tar` packs `com.apple.provenance`, which Docker refuses (moby#47517).
+ * Creates a reproducible tar stream without times, owners, umask or extended attributes. macOS's
+ * `tar` would add `com.apple.provenance`, which Docker rejects (moby#47517).
  */
 export function tarOf(entries: Iterable<Entry> | AsyncIterable<Entry>): Readable {
   const archive = pack();
@@ -29,7 +29,6 @@ export function tarOf(entries: Iterable<Entry> | AsyncIterable<Entry>): Readable
   return Readable.from(archive);
 }
 
-/** @see tarOf */
 export async function writeTar(entries: AsyncIterable<Entry>, file: string): Promise<void> {
   await pipeline(tarOf(entries), createWriteStream(file));
 }

@@ -13,13 +13,11 @@ const PORT = 8080;
 const READY_MS_MAX = 30_000;
 
 /**
- * Sees to it that a run leaves nothing in the engine, also when this process is killed: from now on whatever
- * carries `labelsOf(runId)` is removed within 30 s of its end. Removes what runs of dead processes have left.
+ * Starts a container that removes a run's Docker resources within 30 s after this process dies,
+ * which it detects by a closed connection. Also removes leftovers of earlier dead processes.
+ * Dispose of the reaper last; it then removes anything that remains.
  *
- * It is a container that this process holds a connection to. Dispose it after everything else: what is left
- * then, it removes as well.
- *
- * @throws UserError (`infrastructure`, GONG-E207) when it does not start
+ * @throws UserError (`infrastructure`, GONG-E207) when the reaper does not start
  */
 export async function startReaper(engine: Engine, runId: string): Promise<AsyncDisposable> {
   const [image] = await Promise.all([ensureImage(engine, 'reaper'), removeLeftovers(engine)]);
@@ -28,17 +26,17 @@ export async function startReaper(engine: Engine, runId: string): Promise<AsyncD
   const container = await engine.docker.createContainer({
     name: `${runId}-reaper`,
     Image: image.id,
-    // Not that of the run: it would remove itself.
+    // Omit the run label, or the reaper would remove itself.
     Labels: { ...labels, [LABEL.reaper]: runId },
     ExposedPorts: { [`${PORT}/tcp`]: {} },
     HostConfig: {
       AutoRemove: true,
       Binds: [`${engine.socketPath}:/var/run/docker.sock`],
-      // It removes what it is told, whoever says so.
+      // The reaper has no authentication, so its port must not be exposed.
       ...(shared === undefined
         ? { PortBindings: { [`${PORT}/tcp`]: onLoopback() } }
         : { NetworkMode: shared }),
-      // Where SELinux rules, it could not open the socket.
+      // SELinux would otherwise deny access to the Docker socket.
       SecurityOpt: ['label=disable'],
     },
   });
@@ -54,7 +52,7 @@ export async function startReaper(engine: Engine, runId: string): Promise<AsyncD
       [Symbol.asyncDispose]: async () => {
         line.settle();
         try {
-          // Before the line ends: soon after it the reaper ends by itself, and could not be removed.
+          // Remove the reaper before disconnecting, or the removal races with its own exit.
           if (!(await isAnythingLeft(engine, runId))) await container.remove({ force: true });
         } finally {
           line.end();
@@ -66,21 +64,21 @@ export async function startReaper(engine: Engine, runId: string): Promise<AsyncD
     throw new UserError({
       kind: 'infrastructure',
       code: 'GONG-E207',
-      what: 'the container that cleans up after Gong did not start',
+      what: 'the cleanup container (reaper) did not start',
       why: cause instanceof Error ? cause.message : String(cause),
       fix:
         shared === undefined
-          ? `see that a container may mount ${engine.socketPath} and publish a port on ${LOOPBACK}, and run gong on the machine that runs the engine`
-          : `see that containers may mount ${engine.socketPath}, and reach each other on the network ${shared}`,
+          ? `check that containers may mount ${engine.socketPath} and publish a port on ` + `${LOOPBACK}, and run gong on the Docker host`
+          : `check that containers may mount ${engine.socketPath} and reach each other on network ${shared}`,
       cause,
     });
   }
 }
 
 /**
- * A network on which this process, in a container itself, is reached by containers of the same machine only.
+ * Returns a bridge network of Gong's own container. Only local containers can be on it.
  *
- * @throws UserError (`infrastructure`, GONG-E215) when it is on none
+ * @throws UserError (`infrastructure`, GONG-E215) when there is none
  */
 async function sharedNetwork({ docker }: Engine, inside: OwnContainer): Promise<string> {
   for (const name of inside.networks) {
@@ -90,8 +88,8 @@ async function sharedNetwork({ docker }: Engine, inside: OwnContainer): Promise<
   throw new UserError({
     kind: 'infrastructure',
     code: 'GONG-E215',
-    what: `Gong runs in the container ${inside.name}, which shares no network with others`,
-    why: `it reaches nodes by a network of the driver bridge, and is on ${inside.networks.join(', ') || 'none'}`,
+    what: `Gong runs in container ${inside.name}, which is not on a bridge network`,
+    why: 'a bridge network is required to reach other containers; its networks are: ' + `${inside.networks.join(', ') || 'none'}`,
     fix: `docker network connect bridge ${inside.name}; or start that container with --network host`,
   });
 }
@@ -99,11 +97,11 @@ async function sharedNetwork({ docker }: Engine, inside: OwnContainer): Promise<
 async function addressOn(network: string, container: Dockerode.Container): Promise<string> {
   const { NetworkSettings } = await container.inspect();
   const { IPAddress: address = '' } = NetworkSettings.Networks[network] ?? {};
-  if (address === '') throw new Error(`it has no address on the network ${network}`);
+  if (address === '') throw new Error(`the container has no address on network ${network}`);
   return address;
 }
 
-/** The connection whose end says that this process is no more. */
+/** The connection to the reaper, which starts cleaning up when the connection closes. */
 class LifeLine {
   readonly #address: { readonly host: string; readonly port: number };
   readonly #message: string;
@@ -115,26 +113,27 @@ class LifeLine {
     this.#message = message;
   }
 
-  /** Resolves when the other side knows what to remove; from then on the connection is made again when lost. */
+  /**
+   * Resolves when the reaper has acknowledged the label filter. Reconnects after that if needed.
+   */
   async hold(): Promise<void> {
     const deadline = performance.now() + READY_MS_MAX;
     while (!this.#isOver) {
       const socket = await this.#connect();
       if (socket !== undefined) {
         this.#socket = socket;
-        // A reaper that is gone for good is missed by nobody: the next run finds what this one leaves.
+        // If the reaper is gone for good, the next run removes this run's leftovers.
         socket.once('close', () => void this.hold().catch(() => {}));
         return;
       }
       if (performance.now() > deadline) {
         const { host, port } = this.#address;
-        throw new Error(`it does not answer at ${host}:${port}`);
+        throw new Error(`no response at ${host}:${port}`);
       }
       await sleep(50);
     }
   }
 
-  /** From now on the connection is not made again when lost. */
   settle(): void {
     this.#isOver = true;
   }
@@ -144,7 +143,7 @@ class LifeLine {
     this.#socket?.destroy();
   }
 
-  /** The port accepts connections before the program behind it does: only its answer counts. */
+  /** Docker accepts connections before the reaper listens, so wait for the acknowledgement. */
   async #connect(): Promise<Socket | undefined> {
     const { promise, resolve } = Promise.withResolvers<boolean>();
     const socket = connect({ ...this.#address, keepAlive: true });
@@ -153,7 +152,7 @@ class LifeLine {
     socket.once('data', () => resolve(true));
     socket.write(this.#message);
     const isHeld = await promise;
-    // It keeps nobody from ending.
+    // The connection must not keep this process alive.
     return isHeld ? socket.unref() : undefined;
   }
 }

@@ -4,7 +4,7 @@ import { removeRun } from '../removal.ts';
 
 type Labels = Readonly<Record<string, string>>;
 
-/** The labels of every container, network and volume that has this one. */
+/** Returns the labels of every container, network and volume that matches a label filter. */
 async function labelsWith({ docker }: Engine, label: string): Promise<readonly Labels[]> {
   const filters = { label: [label] };
   const containers = await docker.listContainers({ all: true, filters });
@@ -13,18 +13,14 @@ async function labelsWith({ docker }: Engine, label: string): Promise<readonly L
   return [...containers, ...networks, ...(volumes ?? [])].map((one) => one.Labels ?? {});
 }
 
-/** Whether the engine still has something of a run. */
+/** Returns whether any Docker resource of the run still exists. */
 export async function isAnythingLeft(engine: Engine, runId: string): Promise<boolean> {
   return (await labelsWith(engine, `${LABEL.run}=${runId}`)).length > 0;
 }
 
-/**
- * Removes what dead processes have left: where their reaper was killed as well, or the machine went down.
- *
- * @returns the runs that were removed
- */
+/** Removes the resources of runs whose process and reaper both died, and returns their run ids. */
 export async function removeLeftovers(engine: Engine): Promise<readonly string[]> {
-  // Of a process of another machine one sees only whether any container of its run is alive.
+  // A run on another machine counts as alive while any of its containers is running.
   const containers = await engine.docker.listContainers({ filters: { label: [LABEL.ours] } });
   const running = new Set(
     containers.map(({ Labels: labels }) => labels[LABEL.run] ?? labels[LABEL.reaper]),

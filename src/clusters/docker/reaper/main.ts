@@ -1,7 +1,7 @@
 /**
- * Runs in a container, with the engine's socket: removes what a run leaves when the connection to its owner
- * ends. It speaks the protocol of testcontainers' Ryuk, in whose place it stands where that image is not to
- * be had: a line `label=NAME=VALUE` says what to remove, and is answered by `ACK`.
+ * The reaper runs in a container with the Docker socket and removes a run's resources when the
+ * owner disconnects. It replaces testcontainers' Ryuk where that image is unavailable, and uses its
+ * protocol: a line `label=NAME=VALUE` registers a filter and is acknowledged with `ACK`.
  */
 import { type IncomingMessage, request } from 'node:http';
 import { createServer, type Socket } from 'node:net';
@@ -10,11 +10,11 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 const PORT = 8080;
-/** Whoever started it has been killed before it could connect. */
+/** Exit if the owner was killed before it could connect. */
 const FIRST_CONNECTION_MS_MAX = 60_000;
-/** A connection may be lost and made again. */
+/** The owner may lose the connection and reconnect. */
 const RECONNECTION_MS_MAX = 5_000;
-/** An engine under load does not remove everything at once. */
+/** A loaded engine may need several rounds to remove everything. */
 const REMOVAL_MS_MAX = 300_000;
 const ROUND_MS = 1_000;
 
@@ -25,7 +25,7 @@ let ending = setTimeout(() => process.exit(0), FIRST_CONNECTION_MS_MAX);
 const server = createServer((socket) => {
   clearTimeout(ending);
   connections.add(socket);
-  // A reset is an end as well, and `close` follows.
+  // A `close` event follows every error.
   socket.on('error', () => {});
   socket.on('close', () => {
     connections.delete(socket);
@@ -38,10 +38,10 @@ const server = createServer((socket) => {
   });
 });
 server.listen(PORT);
-// The first process of a container has no default for signals.
+// PID 1 in a container has no default signal handlers.
 process.on('SIGTERM', () => process.exit(0));
 
-/** Ends when two rounds found nothing: what was being made when the owner died comes late. */
+/** Exits after two empty rounds, because resources under creation may appear late. */
 async function removeAll(): Promise<void> {
   server.close();
   const deadline = performance.now() + REMOVAL_MS_MAX;
@@ -53,7 +53,7 @@ async function removeAll(): Promise<void> {
   process.exit(0);
 }
 
-/** Containers first: networks and volumes that are in use cannot go. What fails is tried again. */
+/** Removes containers first, as they hold networks and volumes. Returns the number found. */
 async function removeRound(label: string): Promise<number> {
   const filters = encodeURIComponent(JSON.stringify({ label: [label] }));
   const containers = await list(`/containers/json?all=1&filters=${filters}`);
@@ -66,7 +66,7 @@ async function removeRound(label: string): Promise<number> {
   return containers.length + networks.length + volumes.length;
 }
 
-/** The container that the owner ran in may live on, and a network that somebody is on cannot go. */
+/** Disconnects all containers, such as the owner's, because a network in use cannot be removed. */
 async function leave(network: string): Promise<void> {
   const { Containers: guests } = JSON.parse(await ask('GET', `/networks/${network}`)) as {
     readonly Containers?: Readonly<Record<string, unknown>> | null;
@@ -91,27 +91,27 @@ async function each(all: readonly Found[], path: (one: Found) => string): Promis
   await Promise.allSettled(all.map((one) => ask('DELETE', path(one))));
 }
 
-/** What the engine speaks, once it was asked. */
+/** The engine's API version, cached after the first ping. */
 let version: string | undefined;
 
 async function ask(method: string, path: string, body?: object): Promise<string> {
-  // Only this call may do without a version.
+  // Only the ping may be sent without an API version.
   version ??= (await send('GET', '/_ping')).version;
-  return (await send(method, `/v${version}${path}`, body)).said;
+  return (await send(method, `/v${version}${path}`, body)).body;
 }
 
 async function send(
   method: string,
   path: string,
   body?: object,
-): Promise<{ readonly said: string; readonly version: string }> {
+): Promise<{ readonly body: string; readonly version: string }> {
   const { promise, resolve, reject } = Promise.withResolvers<IncomingMessage>();
   const socketPath = '/var/run/docker.sock';
   const headers = { 'Content-Type': 'application/json' };
   request({ socketPath, method, path, headers, timeout: 30_000 }, resolve)
-    .on('timeout', () => reject(new Error('the engine does not answer')))
+    .on('timeout', () => reject(new Error('Docker did not respond')))
     .on('error', reject)
     .end(body === undefined ? '' : JSON.stringify(body));
   const answer = await promise;
-  return { said: await text(answer), version: String(answer.headers['api-version']) };
+  return { body: await text(answer), version: String(answer.headers['api-version']) };
 }

@@ -17,7 +17,7 @@ async function isGone(runId: string): Promise<boolean> {
   return (await leftOf(engineHere(), runId)).length === 0;
 }
 
-describe.runIf(hasEngine)('a reaper', () => {
+describe.runIf(hasEngine)('the reaper', () => {
   const runs: string[] = [];
   const owners: ChildProcess[] = [];
   afterEach(async () => {
@@ -36,7 +36,7 @@ describe.runIf(hasEngine)('a reaper', () => {
     return run;
   };
 
-  /** A process that owns a paused container on a network with a volume; resolves when it has them. */
+  /** Starts a process that creates a paused container, a network and a volume. */
   async function startOwner(runId: string, hasReaper: boolean): Promise<ChildProcess> {
     const program = new URL('./testing/owner.ts', import.meta.url);
     const owner = spawn(process.execPath, [program.pathname, runId, String(hasReaper)], {
@@ -48,22 +48,22 @@ describe.runIf(hasEngine)('a reaper', () => {
   }
 
   test(
-    'removes everything of a process that was killed, a paused container too, and itself',
+    'the reaper removes all resources of a killed process, including a paused container and itself',
     { timeout: LIMIT_MS },
     async () => {
       const run = newRun('killed');
       const owner = await startOwner(run, true);
-      // It waits for the connection's end, not for a time.
+      // The reaper removes nothing while its owner is connected.
       expect(await isAnythingLeft(engineHere(), run)).toBe(true);
       owner.kill('SIGKILL');
-      // An engine under load takes its time.
+      // A loaded engine is slow.
       const deadline = performance.now() + 120_000;
       while (!(await isGone(run)) && performance.now() < deadline) await sleep(200);
       expect(await isGone(run)).toBe(true);
     },
   );
 
-  test('goes with its owner, who has cleaned up', { timeout: LIMIT_MS }, async () => {
+  test('the reaper is removed when its owner shuts down cleanly', { timeout: LIMIT_MS }, async () => {
     const run = newRun('clean');
     {
       await using _reaper = await startReaper(engineHere(), run);
@@ -73,7 +73,7 @@ describe.runIf(hasEngine)('a reaper', () => {
   });
 
   test(
-    'is not needed for long: the next run finds what dead processes left, and nothing of those that live',
+    'the next run removes leftovers of dead processes and keeps resources of live ones',
     { timeout: LIMIT_MS },
     async () => {
       const engine = engineHere();
@@ -84,7 +84,7 @@ describe.runIf(hasEngine)('a reaper', () => {
       expect(await removeLeftovers(engine)).not.toContain(dead);
       owner.kill('SIGKILL');
       await once(owner, 'exit');
-      // As two runs do that begin at the same time; others on this machine may, too.
+      // Simulate two runs that start concurrently. Other runs on this machine may also clean up.
       const removed = await Promise.all([removeLeftovers(engine), removeLeftovers(engine)]);
       expect(removed.flat()).not.toContain(alive);
       expect(await isAnythingLeft(engine, dead)).toBe(false);

@@ -12,11 +12,11 @@ import { fakeContainer } from './fake-container.ts';
 let launched = 0;
 
 /**
- * Options of clusters of two fake nodes, each with a name of its own. For the top of a test file: a module
- * like this one is shared by several files, whose directories must not go with those of the first.
+ * Returns a factory of options for uniquely named clusters of two fake nodes. Call this once at the
+ * top of each test file, so that each file owns and removes its own directory.
  */
 export function optionsOfFile(): () => DockerClusterOptions {
-  // Made by the first launch: where there is no engine, none is left.
+  // The first launch creates the directory, so nothing is left when tests are skipped.
   const directory = join(tmpdir(), `gong-docker-cluster-${randomUUID()}`);
   afterAll(() => rmSync(directory, { recursive: true, force: true }));
   return () => {

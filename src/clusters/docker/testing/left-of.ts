@@ -1,7 +1,7 @@
 import type { Engine } from '../engine.ts';
 import { LABEL } from '../labels.ts';
 
-/** Names of what the engine has of a run: containers, its reaper among them, networks and volumes. */
+/** Lists the names of a run's containers (including the reaper), networks and volumes. */
 export async function leftOf({ docker }: Engine, runId: string): Promise<readonly string[]> {
   const filters = { label: [`${LABEL.run}=${runId}`] };
   const reapers = { label: [`${LABEL.reaper}=${runId}`] };

@@ -4,7 +4,7 @@ import type Dockerode from 'dockerode';
 import type { Engine } from '../engine.ts';
 import { labelsOf } from '../labels.ts';
 
-/** Runs a shell script in a container of its own; resolves to what it printed, errors among it. */
+/** Runs a shell script in a new container and returns its stdout and stderr. */
 export async function runInContainer(
   { docker }: Engine,
   image: string,

@@ -1,6 +1,6 @@
 /**
- * A run that starts a fault by script, says the guardian's pid on stdout, and waits for its own end.
- * Arguments: script, log file.
+ * A fake run that starts a script fault, prints the watchdog's pid and waits to be killed. Its
+ * arguments are the script and the log file.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { endpointsCluster } from '../endpoints-cluster.ts';

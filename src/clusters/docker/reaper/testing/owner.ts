@@ -1,4 +1,4 @@
-/** Owns things in the engine until it is killed: `node owner.ts RUN true|false` (with a reaper or without). */
+/** Creates Docker resources and waits to be killed. Usage: `node owner.ts RUN_ID HAS_REAPER`. */
 import { connectEngine } from '../../engine.ts';
 import { ensureImage } from '../../images/index.ts';
 import { labelsOf } from '../../labels.ts';
