@@ -3,33 +3,30 @@ import type { Target } from '../contracts/target.ts';
 
 type Json = Invocation['value'];
 
-/** Once in so many operations a client lies. */
+/** A buggy client falsifies one in this many operations. */
 const EVERY = 50;
 
-/**
- * A bug planted between the clients and the store: it needs nothing of the store, and so shows what a run against any
- * of them would have seen.
- */
+/** A bug injected into the clients. It works with any store, and shows what a run would detect. */
 export interface ClientBug {
   readonly name: string;
   readonly clientSees: string;
   readonly source: string;
-  /** What a client does in place of the operation; undefined: the operation is done as it should be. */
+  /** Returns a fake completion that replaces the operation, or undefined to run it normally. */
   readonly lie: (
     invocation: Invocation,
     memory: Memory,
   ) => Extract<Completion, { readonly type: 'ok' }> | undefined;
-  /** What a client makes of the value of an ok answer. */
+  /** Modifies the value of a successful operation. */
   readonly distort?: (value: Json, memory: Memory) => Json;
 }
 
-/** What all clients of a run have seen together. */
+/** The state that all clients of a run share. */
 class Memory {
-  /** By key: what reads returned, without repeats, the latest last. */
+  /** The last two distinct read results of each key, oldest first. */
   readonly #values = new Map<string, Completion[]>();
   readonly #counts = new Map<string, number>();
 
-  /** True once in `EVERY` times for this function. */
+  /** Returns true on every `BUG_PERIOD`th call for an operation type. */
   isDue(f: string): boolean {
     const count = (this.#counts.get(f) ?? 0) + 1;
     this.#counts.set(f, count);
@@ -44,7 +41,7 @@ class Memory {
     if (isNew) this.#values.set(key, [...seen, completion].slice(-2));
   }
 
-  /** What was read of this key before the value that is there now. */
+  /** Returns the read result that preceded the key's current value. */
   before({ key = '' }: Invocation): Extract<Completion, { readonly type: 'ok' }> | undefined {
     const [old, ...newer] = this.#values.get(key) ?? [];
     return newer.length > 0 && old?.type === 'ok' ? old : undefined;
@@ -60,16 +57,16 @@ export const WRITES: ReadonlySet<string> = new Set(['write', 'put', 'add', 'appe
 
 const losesWrites: ClientBug = {
   name: 'client-loses-writes',
-  clientSees: `one write in ${EVERY} is acknowledged, and never reaches the store`,
-  source: 'any store that answers before it has stored',
+  clientSees: `one write in ${EVERY} is acknowledged but never reaches the store`,
+  source: 'any store that acknowledges a write before storing it',
   lie: ({ f, value }, memory) =>
     WRITES.has(f) && memory.isDue(f) ? { type: 'ok', value } : undefined,
 };
 
 const readsOld: ClientBug = {
   name: 'client-reads-old-values',
-  clientSees: `one read in ${EVERY} returns a value that had been replaced`,
-  source: 'any store that reads from a copy which lags behind',
+  clientSees: `one read in ${EVERY} returns an overwritten value`,
+  source: 'any store that reads from a lagging replica',
   lie(invocation, memory) {
     if (!READS.has(invocation.f)) return undefined;
     const old = memory.before(invocation);
@@ -77,14 +74,16 @@ const readsOld: ClientBug = {
   },
 };
 
-/** No workload of transactions writes a negative number. */
+/** Transaction workloads never write a negative number. */
 const INVENTED = -1;
 
-/** The bug for transactions. Weak isolation levels allow old reads, but none allows this. */
+/**
+ * The client bug for transactions. Weak isolation levels allow stale reads, but none allows this.
+ */
 export const INVENTS_VALUES: ClientBug = {
   name: 'client-invents-values',
-  clientSees: `one read in ${EVERY} within transactions returns a value that nobody wrote`,
-  source: 'any store that damages data',
+  clientSees: `one read in ${EVERY} within transactions returns a value that was never written`,
+  source: 'any store that corrupts data',
   lie: () => undefined,
   distort(parts, memory) {
     if (!Array.isArray(parts)) return parts;
@@ -100,7 +99,7 @@ export const CLIENT_BUGS: ReadonlyMap<string, ClientBug> = new Map(
   [losesWrites, readsOld, INVENTS_VALUES].map((bug) => [bug.name, bug]),
 );
 
-/** The same target, whose clients have the bug. */
+/** Wraps a target so that its clients have the bug. */
 export function withClientBug(target: Target, { lie, distort }: ClientBug): Target {
   const memory = new Memory();
   return {

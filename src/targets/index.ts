@@ -12,7 +12,7 @@ import { makeRedlockTarget } from './redis/redlock/index.ts';
 import { makeZooKeeperTarget } from './zookeeper/index.ts';
 import { misfit } from './workload-fit.ts';
 
-/** What comes with Gong, by the words of `--target`. */
+/** The built-in targets, by their `--target` names. */
 export const TARGETS: ReadonlyMap<string, () => Target> = new Map<string, () => Target>([
   ['raft', () => makeRaftTarget()],
   ['etcd', makeEtcdTarget],
@@ -30,7 +30,7 @@ export const TARGETS: ReadonlyMap<string, () => Target> = new Map<string, () => 
   ['tidb', makeTidbTarget],
 ]);
 
-/** What of Gong's own targets can do a workload, with their own way to read. */
+/** Returns the built-in targets that support a workload with their default read mode. */
 export function targetsFor(workload: Workload): readonly string[] {
   return [...TARGETS].flatMap(([name, make]) => {
     const target = make();

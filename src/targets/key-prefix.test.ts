@@ -3,7 +3,7 @@ import type { Invocation } from '../contracts/client.ts';
 import type { Target } from '../contracts/target.ts';
 import { withKeyPrefix } from './key-prefix.ts';
 
-test('clients put the prefix before every key, and everything else stays as it is', async () => {
+test('withKeyPrefix adds the prefix to every key and changes nothing else', async () => {
   const asked: Invocation[] = [];
   let isClosed = false;
   const target: Target = {

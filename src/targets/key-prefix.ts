@@ -4,8 +4,8 @@ import type { Target } from '../contracts/target.ts';
 type Json = Invocation['value'];
 
 /**
- * The same target, whose clients put a prefix before every key: in a store that has lived before this
- * run, keys of an earlier one must not be taken for this one's. The history names keys without it.
+ * Wraps a target so that its clients prefix every key, which isolates a run from the data of
+ * earlier runs. The history records keys without the prefix.
  */
 export function withKeyPrefix(target: Target, prefix: string): Target {
   const { requests } = target;
@@ -38,7 +38,9 @@ export function withKeyPrefix(target: Target, prefix: string): Target {
   };
 }
 
-/** Such a transaction names a key in each part: `[["append","k1",5],["r","k2",null]]`. */
+/**
+ * Detects a transaction with a key in each micro-operation: `[["append","k1",5],["r","k2",null]]`.
+ */
 export function hasKeysInParts({ f, key }: Invocation): boolean {
   return f === 'txn' && key === undefined;
 }

@@ -1,7 +1,7 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 /**
- * What a target file imports: `import { HttpClient, type TargetDefinition } from 'gong/target'`.
- * When gong loads a target file this name is known wherever the file lies.
+ * The API for custom target files: `import { HttpClient, type TargetDefinition } from
+ * 'gong/target'`. Gong resolves this module name wherever the file is located.
  */
 export type { AnomalyKind, Weakness } from '../contracts/anomaly.ts';
 export type { Invocation } from '../contracts/client.ts';

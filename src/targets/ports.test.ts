@@ -31,7 +31,7 @@ function makeRequests(hasLinks: boolean): readonly LaunchRequest[] {
   }));
 }
 
-/** For each server that needs more than one peer port: the addresses on which it listens. */
+/** Extracts the listen addresses of each server that needs more than one peer port. */
 const LISTENERS: Readonly<Record<string, (request: LaunchRequest) => readonly string[]>> = {
   consul(request) {
     const spec = consulNode(request, { program: PROGRAM, keeper: ['node', 'wrapper'] });
@@ -56,7 +56,7 @@ const LISTENERS: Readonly<Record<string, (request: LaunchRequest) => readonly st
   },
 };
 
-describe.each([true, false])('with links: %s', (hasLinks) => {
+describe.each([true, false])('port assignment with link proxies: %s', (hasLinks) => {
   test.each(Object.entries(LISTENERS))(
     'the nodes of %s listen on distinct addresses in the range of --base-port',
     (_, listeners) => {

@@ -9,7 +9,7 @@ function asked(target: Target, readMode: string, model = 'cas-register', invocat
   return target.requests?.requestOf(invocation, { readMode, model });
 }
 
-test('raft and etcd say how an operation looks as a request, in the read mode that is asked for', () => {
+test('the raft and etcd targets convert an operation to an HTTP request in the given read mode', () => {
   expect(asked(makeRaftTarget(), 'lease')).toEqual({
     method: 'GET',
     path: '/kv/k?consistency=lease',
@@ -20,7 +20,7 @@ test('raft and etcd say how an operation looks as a request, in the read mode th
   expect(body('serializable')).toEqual({ key: 'aw==', serializable: true });
 });
 
-test('there is no request for what takes more than one', () => {
+test('an operation that needs several requests has no prepared request', () => {
   const acquire = { f: 'acquire', key: 'k', value: null };
   const expiring = { ...acquire, value: 500 as never };
   expect(asked(makeEtcdTarget(), 'linearizable', 'lease-lock', expiring)).toBeUndefined();

@@ -21,7 +21,7 @@ const TARGETS = {
 
 type Name = keyof typeof TARGETS;
 
-/** The kinds of anomaly that a promise allows in a run with this kind of fault. */
+/** Returns the anomalies that a target's guarantee allows under this kind of fault. */
 function allowedKinds(name: Name, context: PromiseContext, fault: string = 'kill'): string {
   const promise = TARGETS[name].promises(context);
   const weaknesses = (promise.weaknesses ?? []).filter(
@@ -49,7 +49,7 @@ test.each<[Name, string, string, string]>([
   ['redlock', 'default', 'lease-lock', ''],
   ['zookeeper', 'sync', 'register', 'stale-read'],
   ['zookeeper', 'local', 'queue', ''],
-])('%s with %s reads and the model %s allows "%s"', (name, readMode, model, kinds) => {
+])('%s in read mode %s with model %s allows the anomalies "%s"', (name, readMode, model, kinds) => {
   expect(allowedKinds(name, { readMode, model, settings: {} })).toBe(kinds);
 });
 
@@ -58,7 +58,7 @@ test.each<[Name, string, boolean]>([
   ['consul', 'stale', false],
   ['zookeeper', 'sync', true],
   ['zookeeper', 'local', false],
-])('stale reads of %s with %s reads need an old leader: %s', (name, readMode, needsOldLeader) => {
+])('whether stale reads of %s in read mode %s require a deposed leader is %s', (name, readMode, needsOldLeader) => {
   expect(TARGETS[name].promises({ readMode, settings: {} })).toMatchObject({ needsOldLeader });
 });
 
@@ -66,19 +66,19 @@ test.each<[Name, string, string]>([
   ['redis', 'register', 'dirty-read lost-write'],
   ['valkey', 'queue', 'duplicate lost-write'],
   ['redlock', 'lease-lock', 'two-holders'],
-])('%s may lose the data of a %s only if it does not sync, and restarts', (name, model, kinds) => {
+])('%s may lose the data of a %s only when it restarts without fsync', (name, model, kinds) => {
   const context = { readMode: 'primary', model, settings: {} };
   const fsync = (level: string) => ({ [`${name}.fsync`]: level });
   const unsynced = { ...context, settings: fsync('never') };
   expect(allowedKinds(name, unsynced)).toBe(kinds);
   expect(allowedKinds(name, unsynced, 'partition')).toBe('');
-  // With --endpoints, only the servers' own setting counts.
+  // With --endpoints, only the setting read from the servers counts.
   expect(allowedKinds(name, { ...context, serverSettings: {} })).toBe(kinds);
   expect(allowedKinds(name, { ...context, serverSettings: fsync('everysec') })).toBe(kinds);
   expect(allowedKinds(name, { ...context, serverSettings: fsync('always') })).toBe('');
 });
 
-test('a failover of Redis may lose writes, also with Sentinels that Gong did not start', () => {
+test('a Redis failover may lose writes, even with Sentinels that Gong did not start', () => {
   const context = { readMode: 'primary', settings: {} };
   const serverSettings = { 'redis.fsync': 'always', 'redis.hasSentinels': 'true' };
   for (const own of [{ settings: { 'redis.sentinels': '3' } }, { serverSettings }]) {

@@ -1,7 +1,7 @@
 import type { LaunchRequest } from '../contracts/target.ts';
 import { assignRoles, type NodeRole } from '../lib/roles.ts';
 
-/** The name of each node's role, in the cluster of this request. @throws UserError as `assignRoles` */
+/** Returns the role name of each node in the cluster. @throws UserError like `assignRoles` */
 export function roleNames(
   roles: readonly NodeRole[] | undefined,
   { node, peers, initial }: LaunchRequest,

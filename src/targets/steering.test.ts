@@ -14,7 +14,7 @@ import { present } from '../dev/testing/present.ts';
 import { type EtcdTarget, makeEtcdTarget } from './etcd/index.ts';
 import { makeRaftTarget, type RaftTarget } from './raft/index.ts';
 
-// Generous: a busy machine is no bug.
+// The timeout allows for a busy machine.
 vi.setConfig({ testTimeout: 120_000 });
 
 interface Steered {
@@ -22,8 +22,7 @@ interface Steered {
   readonly settings: Readonly<Record<string, string>>;
 }
 
-// Who leads is to lead on, also where the machine has no time for it for a while: a member that was elected
-// meanwhile leads before it is asked to.
+// Long election timeouts keep a busy machine from electing a node before its transfer.
 const RAFT: Steered = {
   target: makeRaftTarget(),
   settings: { 'raft.electionTimeout': '2000..3000ms', 'raft.heartbeatInterval': '50ms' },
@@ -35,7 +34,7 @@ const ETCD: Steered = {
 const TARGETS = [RAFT, ...((await present('etcd')) ? [ETCD] : [])];
 const CONNECT = { readMode: 'linearizable', model: 'cas-register', inSessions: false };
 
-/** Real nodes on this machine, three members and a spare one. */
+/** Launches three real local members and one spare node. */
 async function launch({ target, settings }: Steered): Promise<Cluster> {
   const directory = mkdtempSync(join(tmpdir(), 'gong-steering-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
@@ -53,13 +52,13 @@ async function launch({ target, settings }: Steered): Promise<Cluster> {
   return withSteering(cluster, { target, clock: systemClock(), signal });
 }
 
-describe.each(TARGETS)('$target.name', (steered) => {
+describe.each(TARGETS)('admin operations of $target.name', (steered) => {
   const { target } = steered;
 
-  /** Asks until it is done: until a leader is known, a node refuses. */
+  /** Retries the write, because a node rejects it until it knows a leader. */
   async function write(cluster: Cluster, node: NodeId, value: number): Promise<Completion> {
     await using client = target.connect(cluster.url(node), CONNECT);
-    // Awaited here: the client is not closed before.
+    // Await here, so that the client is not disposed of first.
     return await vi.waitFor(
       async () => {
         const completion = await client.invoke({ f: 'write', key: 'k', value }, SECOND);
@@ -76,14 +75,14 @@ describe.each(TARGETS)('$target.name', (steered) => {
         const status = await target.probe(cluster.url(node), SECOND);
         if (status && 'role' in status && status.role === 'leader') return node;
       }
-      throw new Error('nobody leads');
+      throw new Error('no node is the leader');
     };
     return vi.waitFor(found, { timeout: 30_000, interval: 50 });
   }
 
-  test('a spare node joins, serves and stays when the leader is removed; who was removed joins again', async () => {
+  test('a spare node can join and serve, and the leader can be removed and added again', async () => {
     const cluster = await launch(steered);
-    const membership = defined(cluster.membership, 'its target says how');
+    const membership = defined(cluster.membership, 'the target supports membership changes');
     const [n1, n2, n3, n4] = ['n1', 'n2', 'n3', 'n4'].map(nodeId) as [
       NodeId,
       NodeId,
@@ -107,9 +106,9 @@ describe.each(TARGETS)('$target.name', (steered) => {
       },
       { timeout: 30_000, interval: 50 },
     );
-    // One answer may come too late, and tells nothing then.
+    // A single request may time out, so retry.
     const members = await vi.waitFor(
-      async () => defined(await membership.members(next), 'it tells who they are'),
+      async () => defined(await membership.members(next), 'the leader reports the members'),
       { timeout: 30_000, interval: 50 },
     );
     expect(members).toMatchObject({ voters: rest, outgoing: [] });
@@ -119,9 +118,9 @@ describe.each(TARGETS)('$target.name', (steered) => {
     for (const [i, node] of membership.first.entries()) await write(cluster, node, 4 + i);
   });
 
-  test('each member leads when it is asked to, in a higher term than whoever led before', async () => {
+  test('leadership can be transferred to each member, and the term increases each time', async () => {
     const cluster = await launch(steered);
-    const leadership = defined(cluster.leadership, 'its target says how');
+    const leadership = defined(cluster.leadership, 'the target supports leadership transfers');
     const n1 = nodeId('n1');
     await write(cluster, n1, 1);
     const first = await leaderOf(cluster);

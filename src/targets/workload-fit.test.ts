@@ -16,7 +16,7 @@ const mine = (...functions: readonly string[]): Target => ({
 });
 
 test.each([makeRaftTarget(), makeEtcdTarget(), mine('read', 'write', 'cas')])(
-  'the default is register where the target can do it',
+  'the register workload is the default for a target that supports it',
   (target) => {
     expect(fit(target)).toMatchObject({
       workload: { name: 'register' },
@@ -30,24 +30,24 @@ test.each([
   [['read', 'incr'], 'counter'],
   [['enqueue', 'dequeue'], 'queue'],
   [['txn'], 'txn'],
-])('a target that knows %j alone is given %s, and why is said', (functions, name) => {
+])('a target that supports only %j defaults to the %s workload, with an explanation', (functions, name) => {
   const { workload, workloadRemark } = fit(mine(...functions));
   expect(workload.name).toBe(name);
-  expect(workloadRemark).toMatch(`clients do ${name}, as mine cannot do --workload register`);
+  expect(workloadRemark).toMatch(`using workload ${name},`);
 });
 
-test('a target whose promise is for other models is given one of these', () => {
+test("the default workload matches a model that the target's guarantee lists", () => {
   const all = ['read', 'write', 'cas', 'get', 'put', 'delete', 'append'];
   expect(fit(mine(...all), undefined, ['kv']).workload.name).toBe('kv');
 });
 
-test('a workload that the user named is never replaced', () => {
+test('a workload that the user requested is never replaced', () => {
   const target = mine('read', 'write');
   expect(fit(target, 'churn').workload.name).toBe('churn');
-  expect(() => fit(target, 'register')).toThrow('mine cannot do --workload register');
+  expect(() => fit(target, 'register')).toThrow('--workload register');
 });
 
-test('a target that can do no workload at all is told what the default one needs', () => {
+test('the error for a target that supports no workload lists the operations that the default needs', () => {
   expect(() => fit(mine('read'))).toThrow(
     expect.objectContaining({ code: 'GONG-E147', why: expect.stringContaining('write, cas') }),
   );

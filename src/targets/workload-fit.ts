@@ -5,19 +5,18 @@ import type { UserError } from '../lib/user-error.ts';
 import { workloads } from '../../workloads/index.ts';
 import { usageError } from '../lib/failure-message.ts';
 
-/** What clients do where nobody says it. */
-const WORKLOAD_DEFAULT = defined(workloads.get('register'), 'the default is a workload');
+const WORKLOAD_DEFAULT = defined(workloads.get('register'), 'the default workload exists');
 
 export interface FittingWorkload {
   readonly workload: Workload;
-  /** Why it is not the default one, where nobody named it. */
+  /** Explains why Gong chose a workload other than the default. */
   readonly workloadRemark: string | undefined;
 }
 
 /**
- * The workload that was named; else the default one, or the first that this target can do.
+ * Returns the requested workload, or else the default, or else the first one the target supports.
  *
- * @throws UserError (`usage`, GONG-E147) when the target cannot do the named one, or none at all
+ * @throws UserError (`usage`, GONG-E147) when the target supports neither it nor a fallback
  */
 export function fittingWorkload(
   target: Target,
@@ -32,11 +31,11 @@ export function fittingWorkload(
   if (workload === undefined || workload === named) throw unfit;
   return {
     workload,
-    workloadRemark: `clients do ${workload.name}, as ${unfit.message}: ${unfit.why}`,
+    workloadRemark: `using workload ${workload.name}, because ${unfit.message}: ${unfit.why}`,
   };
 }
 
-/** GONG-E147: a workload that the target's clients cannot do, or whose model does not describe it. */
+/** Returns a GONG-E147 error if the target lacks the workload's operations or model. */
 export function misfit(
   target: Target,
   { models }: ConsistencyPromise,
@@ -46,33 +45,33 @@ export function misfit(
   if (missing.length > 0) {
     return usageError({
       code: 'GONG-E147',
-      what: `${target.name} cannot do --workload ${workload.name}`,
-      why: `the workload needs ${missing.join(', ')}, its clients know ${target.functions.join(', ')}`,
-      fix: `add ${missing.join(', ')} to the target, or choose a workload without`,
+      what: `${target.name} does not support --workload ${workload.name}`,
+      why: `the workload needs ${missing.join(', ')}, but the target's clients support ` + `${target.functions.join(', ')}`,
+      fix: `add ${missing.join(', ')} to the target, or choose another workload`,
     });
   }
   if (workload.inSessions === true && target.hasSessions !== true) {
     return usageError({
       code: 'GONG-E147',
-      what: `${target.name} cannot do --workload ${workload.name}`,
-      why: 'its clients would have to hold sessions, which this target does not say that they can',
+      what: `${target.name} does not support --workload ${workload.name}`,
+      why: 'the workload needs client sessions, which the target does not support',
       fix: 'choose a workload without sessions',
     });
   }
-  // `txn` also names the conditional transactions of other workloads, which have another form.
+  // Other workloads also use `txn`, for conditional transactions in a different format.
   if (models === undefined && workload.isolationBy === 'dependencies') {
     return usageError({
       code: 'GONG-E147',
-      what: `${target.name} cannot do --workload ${workload.name}`,
-      why: `its promise does not name the model ${workload.model}`,
-      fix: `if its clients do such transactions, let promises return models: ['${workload.model}']`,
+      what: `${target.name} does not support --workload ${workload.name}`,
+      why: `the target's consistency guarantee does not list the model ${workload.model}`,
+      fix: `if its clients support these transactions, return models: ['${workload.model}'] from promises`,
     });
   }
   if (models === undefined || models.includes(workload.model)) return undefined;
   return usageError({
     code: 'GONG-E147',
-    what: `${target.name} is not to be judged by --workload ${workload.name}`,
-    why: `that is judged by the model ${workload.model}; its promise is for ${models.join(', ')}`,
-    fix: 'choose a workload of one of these models, or another --read-mode or --set',
+    what: `${target.name} cannot be checked with --workload ${workload.name}`,
+    why: `the workload uses the model ${workload.model}, but the target's guarantee covers ${models.join(', ')}`,
+    fix: 'choose a workload with one of these models, or another --read-mode or --set',
   });
 }

@@ -6,14 +6,13 @@ import { LinkDialer } from './link-dialer.ts';
 import { LinkProxy } from './link-proxy.ts';
 import type { DialerSpec, LinkRequest, LinkSpec, SupervisorResult } from './protocol.ts';
 
-/** All links of a cluster, and the faults that are in force on them. */
+/** The link proxies of a cluster and their active faults. */
 export class LinkTable implements AsyncDisposable {
   readonly #proxies = new Map<string, LinkProxy>();
-  /** What ends each fault, by the number that whoever asked for it chose. */
+  /** The function that heals each fault, by the fault id that the harness chose. */
   readonly #heals = new Map<number, () => void>();
   #dialer: LinkDialer | undefined;
 
-  /** Does what its other end asks for. */
   async answer(request: LinkRequest): Promise<SupervisorResult> {
     switch (request.type) {
       case 'open':
@@ -46,10 +45,10 @@ export class LinkTable implements AsyncDisposable {
     }
   }
 
-  /** @throws the operating system's error when one cannot listen; those that do are kept */
+  /** @throws the system error when a proxy cannot listen; proxies already opened stay open */
   async open(links: readonly LinkSpec[], dialer?: DialerSpec): Promise<void> {
     for (const link of links) {
-      assert(!this.#proxies.has(keyOf(link)), `link ${keyOf(link)} is open already`);
+      assert(!this.#proxies.has(keyOf(link)), `link ${keyOf(link)} is already open`);
       this.#proxies.set(keyOf(link), await LinkProxy.listen(link));
     }
     if (dialer === undefined) return;
@@ -58,7 +57,7 @@ export class LinkTable implements AsyncDisposable {
     });
   }
 
-  /** In force for all links when it returns. */
+  /** Cuts, delays and throttles are all active by the time their method returns. */
   cut(fault: number, links: readonly Link[]): void {
     const proxies = this.#proxiesOf(links);
     this.#begin(fault, () => {
@@ -69,11 +68,10 @@ export class LinkTable implements AsyncDisposable {
     });
   }
 
-  /** The same. */
   slow(fault: number, links: readonly Link[], delay: LinkDelay): void {
     const proxies = this.#proxiesOf(links);
     this.#begin(fault, () => {
-      // A delay is known by its identity: this one is this fault's own.
+      // Delays are compared by identity, so each fault needs its own object.
       const own = { ...delay };
       for (const proxy of proxies) proxy.slow(own);
       return () => {
@@ -82,7 +80,6 @@ export class LinkTable implements AsyncDisposable {
     });
   }
 
-  /** The same. */
   throttle(fault: number, links: readonly Link[], bytesPerSecond: number): void {
     const proxies = this.#proxiesOf(links);
     this.#begin(fault, () => {
@@ -94,7 +91,7 @@ export class LinkTable implements AsyncDisposable {
     });
   }
 
-  /** The first time before it returns. */
+  /** Resets the links immediately and then periodically. */
   resetEvery(fault: number, links: readonly Link[], everyNs: number): void {
     this.#begin(fault, () => {
       this.reset(links);
@@ -103,12 +100,12 @@ export class LinkTable implements AsyncDisposable {
     });
   }
 
-  /** @returns how many connections it ended now */
+  /** Returns the number of connections that were reset. */
   reset(links: readonly Link[]): number {
     return this.#proxiesOf(links).reduce((count, proxy) => count + proxy.reset(), 0);
   }
 
-  /** Does nothing when it was healed before, by `healAll`. */
+  /** Has no effect if the fault is already healed. */
   heal(fault: number): void {
     const heal = this.#heals.get(fault);
     this.#heals.delete(fault);
@@ -129,9 +126,9 @@ export class LinkTable implements AsyncDisposable {
     await Promise.all([...this.#proxies.values()].map((proxy) => proxy[Symbol.asyncDispose]()));
   }
 
-  /** @param begin - returns what ends it */
+  /** @param begin - injects the fault and returns the function that heals it */
   #begin(fault: number, begin: () => () => void): void {
-    assert(!this.#heals.has(fault), `fault ${fault} is in force already`);
+    assert(!this.#heals.has(fault), `fault ${fault} is already active`);
     this.#heals.set(fault, begin());
   }
 
@@ -140,7 +137,7 @@ export class LinkTable implements AsyncDisposable {
   }
 
   #proxy(link: Link): LinkProxy {
-    return defined(this.#proxies.get(keyOf(link)), `there is no link ${keyOf(link)}`);
+    return defined(this.#proxies.get(keyOf(link)), `unknown link ${keyOf(link)}`);
   }
 }
 

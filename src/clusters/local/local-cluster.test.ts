@@ -20,7 +20,7 @@ import { HOST } from './protocol.ts';
 import type { FakeStatus } from './testdata/fake-node.ts';
 import { fakeTarget } from './testdata/fake-target.ts';
 
-// Generous: a busy machine is no bug.
+// The timeout allows for a busy machine.
 vi.setConfig({ testTimeout: 60_000 });
 
 const [n1, n2, n3] = [nodeId('n1'), nodeId('n2'), nodeId('n3')];
@@ -42,7 +42,7 @@ function optionsIn(directory: string): LocalClusterOptions {
   };
 }
 
-/** A cluster whose nodes answer; and what it says about exits. */
+/** Launches a cluster, waits until its nodes respond, and records unexpected exits. */
 async function launch(changes: Partial<LocalClusterOptions> = {}) {
   const directory = temporaryDirectory();
   const cluster = await launchLocalCluster({ ...optionsIn(directory), ...changes });
@@ -70,7 +70,7 @@ async function send(cluster: LocalCluster, from: NodeId, to: NodeId, text: strin
   await ask(cluster, from, `/send?to=${to}&text=${encodeURIComponent(text)}`);
 }
 
-/** Every process of the cluster, to see later whether one of them is left. */
+/** Identifies all processes of the cluster, so that a test can check for survivors. */
 function processesOf(cluster: LocalCluster): ProcessIdentity[] {
   const pids = [cluster.supervisorPid, ...cluster.nodes.map((node) => cluster.processes.pid(node))];
   return pids.filter((pid) => pid !== undefined).map(identify);
@@ -80,7 +80,7 @@ function alive(processes: readonly ProcessIdentity[]): number[] {
   return processes.filter(isAlive).map(({ pid }) => pid);
 }
 
-test('nodes answer at their URLs as the processes that the cluster names, and have logs', async () => {
+test('each node responds at its URL with the pid that the cluster reports, and writes a log', async () => {
   const { cluster, directory } = await launch();
   expect(cluster.nodes).toEqual([n1, n2, n3]);
   for (const node of cluster.nodes) {
@@ -89,7 +89,7 @@ test('nodes answer at their URLs as the processes that the cluster names, and ha
   }
 });
 
-test('spare nodes run and know everybody over links, and begin as nobody of the cluster', async () => {
+test('spare nodes run and have links to all nodes, but are not initial members', async () => {
   const requests: LaunchRequest[] = [];
   const target = {
     launch(request: LaunchRequest): LaunchSpec {
@@ -112,7 +112,7 @@ test('spare nodes run and know everybody over links, and begin as nobody of the 
   expect(await status(cluster, n5)).toMatchObject({ received: '' });
 });
 
-test('nodes with direct links know the ports on which the others listen, and no proxy', async () => {
+test("with direct links, nodes get each other's real peer ports and no proxy", async () => {
   const asked: LaunchRequest[] = [];
   const target = {
     launch(request: LaunchRequest): LaunchSpec {
@@ -130,7 +130,7 @@ test('nodes with direct links know the ports on which the others listen, and no 
   await until(async () => expect(JSON.stringify(await status(cluster, n2))).toContain('hello'));
 });
 
-test('a killed node is gone, and starts again as another process with the same data', async () => {
+test('a killed node exits and restarts as a new process with the same data', async () => {
   const { cluster, exits } = await launch();
   const before = await status(cluster, n2);
   await cluster.processes.kill(n2);
@@ -145,7 +145,7 @@ test('a killed node is gone, and starts again as another process with the same d
   expect(exits).toEqual([]);
 });
 
-/** The node as the child of a shell: what `npm start` or a script of somebody's does. */
+/** Runs the node as the child of a shell, as `npm start` or a wrapper script would. */
 const wrappedTarget = {
   launch(request: LaunchRequest): LaunchSpec {
     const { command, args, env } = fakeTarget.launch(request);
@@ -153,7 +153,7 @@ const wrappedTarget = {
   },
 };
 
-test('a node behind a wrapper is stopped, killed and ended with it', async () => {
+test('pause, kill and shutdown reach a node that runs under a wrapper process', async () => {
   const { cluster, exits } = await launch({ target: wrappedTarget, nodes: 1 });
   const first = identify((await status(cluster, n1)).pid);
   expect(first.pid).not.toBe(cluster.processes.pid(n1));
@@ -170,18 +170,18 @@ test('a node behind a wrapper is stopped, killed and ended with it', async () =>
   expect(exits).toEqual([]);
 });
 
-test('a stopped node (SIGSTOP) can be killed', async () => {
+test('a node that was stopped by SIGSTOP can be killed', async () => {
   const { cluster, exits } = await launch({ nodes: 1 });
-  const pid = defined(cluster.processes.pid(n1), 'it runs');
+  const pid = defined(cluster.processes.pid(n1), 'the node is running');
   process.kill(pid, 'SIGSTOP');
   await cluster.processes.kill(n1);
   expect(isAlive(identify(pid))).toBe(false);
   expect(exits).toEqual([]);
 });
 
-test('an exit that nobody asked for is reported once, with its signal or its code', async () => {
+test('an unexpected node exit is reported once, with its signal or exit code', async () => {
   const { cluster, exits } = await launch();
-  process.kill(defined(cluster.processes.pid(n3), 'it runs'), 'SIGKILL');
+  process.kill(defined(cluster.processes.pid(n3), 'the node is running'), 'SIGKILL');
   await until(() =>
     expect(exits).toEqual([{ node: n3, code: null, signal: 'SIGKILL', lastLines: ['n3 runs'] }]),
   );
@@ -191,7 +191,7 @@ test('an exit that nobody asked for is reported once, with its signal or its cod
   expect(exits.length).toBe(1);
 });
 
-test('an exit before anyone listens is kept for the first listener', async () => {
+test('an exit that occurs before any listener is added is delivered to the first listener', async () => {
   const directory = temporaryDirectory();
   await using cluster = await launchLocalCluster({
     ...optionsIn(directory),
@@ -204,7 +204,7 @@ test('an exit before anyone listens is kept for the first listener', async () =>
   expect(exit).toEqual({ node: n2, code: 3, signal: null, lastLines: ['n2 runs'] });
 });
 
-test('a cut holds what nodes send on that link only; the heal delivers it', async () => {
+test('a cut holds data on that link only, and the heal delivers it', async () => {
   const { cluster } = await launch();
   {
     await using cuts = new AsyncDisposableStack();
@@ -222,7 +222,7 @@ test('a cut holds what nodes send on that link only; the heal delivers it', asyn
   await until(async () => expect((await status(cluster, n2)).received).toBe('thirdheld'));
 });
 
-test('cuts overlap; a second disposal of one changes nothing; healAll ends all of them', async () => {
+test('healing one of two overlapping cuts twice leaves the link cut until healAll', async () => {
   const { cluster } = await launch();
   const link = { from: n1, to: n2 };
   const first = await cluster.links.cut([link, { from: n2, to: n1 }]);
@@ -237,7 +237,7 @@ test('cuts overlap; a second disposal of one changes nothing; healAll ends all o
   await second[Symbol.asyncDispose]();
 });
 
-test('a node killed behind a cut: its peers learn of it at the heal', async () => {
+test('peers notice that a node behind a cut was killed only after the heal', async () => {
   const { cluster } = await launch();
   await send(cluster, n1, n2, 'before');
   await until(async () => expect((await status(cluster, n2)).received).toBe('before'));
@@ -250,14 +250,14 @@ test('a node killed behind a cut: its peers learn of it at the heal', async () =
   await until(async () => expect((await status(cluster, n2)).ended).toBe(1));
 });
 
-/** Waits as long for an answer as the test lasts. */
+/** Requests the node's status without a timeout. */
 async function askPatiently(cluster: LocalCluster, node: NodeId): Promise<FakeStatus> {
   return (await (await fetch(`${cluster.url(node)}/status`)).json()) as FakeStatus;
 }
 
-test('a paused node is stopped when that is said, answers nothing, and all of it once resumed', async () => {
+test('pause returns once the node is stopped, and the node responds only after resume', async () => {
   const { cluster, exits } = await launch({ nodes: 2 });
-  const pid = defined(cluster.processes.pid(n1), 'it runs');
+  const pid = defined(cluster.processes.pid(n1), 'the node is running');
   await cluster.processes.pause(n1);
   expect(await isStopped(pid)).toBe(true);
   expect(cluster.processes.pid(n1)).toBe(pid);
@@ -273,7 +273,7 @@ test('a paused node is stopped when that is said, answers nothing, and all of it
   expect(exits).toEqual([]);
 });
 
-test('what is asked about a paused node in one go happens in that order', async () => {
+test('concurrent pause, kill, resume and start calls on a node run in call order', async () => {
   const { cluster, exits } = await launch({ nodes: 1 });
   const before = await status(cluster, n1);
   await Promise.all([
@@ -289,7 +289,7 @@ test('what is asked about a paused node in one go happens in that order', async 
   expect(exits).toEqual([]);
 });
 
-test('a node that is asked to end does; a deaf one and a paused one are killed', async () => {
+test('stop ends a node gracefully, but kills one that is paused or ignores SIGTERM', async () => {
   const { cluster, exits } = await launch({ settings: { deaf: n2 } });
   await status(cluster, n2);
   await cluster.processes.pause(n3);
@@ -305,11 +305,11 @@ test('a node that is asked to end does; a deaf one and a paused one are killed',
   expect(exits).toEqual([]);
 });
 
-test('a narrow link has what nodes send on it wait, until it is healed', async () => {
+test('a throttled link queues data until it is healed', async () => {
   const { cluster } = await launch();
   const link = { from: n1, to: n2 };
   const narrow = await cluster.links.throttle?.([link], 1);
-  // It takes the link for two minutes.
+  // These bytes occupy the link for two minutes.
   const first = 'x'.repeat(120);
   await send(cluster, n1, n2, first);
   await until(async () => expect((await status(cluster, n2)).received).toBe(first));
@@ -327,7 +327,7 @@ test('a node that is down cannot be paused', async () => {
   await cluster.processes.resume(n1);
 });
 
-test('disposal ends paused nodes, also one that is about to be paused', async () => {
+test('cluster disposal ends paused nodes, including one that is about to be paused', async () => {
   const { cluster, exits } = await launch();
   const processes = processesOf(cluster);
   await cluster.processes.pause(n1);
@@ -338,7 +338,7 @@ test('disposal ends paused nodes, also one that is about to be paused', async ()
   expect(exits).toEqual([]);
 });
 
-test('a slow link holds back what nodes send on it, and nothing else, until it is healed', async () => {
+test('a slow link delays data on that link only, until it is healed', async () => {
   const { cluster } = await launch();
   const link = { from: n1, to: n2 };
   const hour = { delayNs: 3_600 * SECOND, jitterNs: 0 };
@@ -369,7 +369,7 @@ test('healAll ends delays, cuts and repeated resets', async () => {
   expect(await cluster.links.traffic(link)).toMatchObject({ connections: 1, resets: 0 });
 });
 
-test('links are reset once, or again and again until that is healed', async () => {
+test('a link can be reset once, or repeatedly until the fault is healed', async () => {
   const { cluster } = await launch();
   const link = { from: n1, to: n2 };
   const untouched = { from: n3, to: n2 };
@@ -385,7 +385,7 @@ test('links are reset once, or again and again until that is healed', async () =
     expect(await resets()).toBeGreaterThan(4);
   });
   await resetting[Symbol.asyncDispose]();
-  // The connection that is made now stays.
+  // A connection that is opened after the heal is not reset.
   await until(async () => {
     await send(cluster, n1, n2, 'c');
     expect((await status(cluster, n2)).received).toContain('c');
@@ -399,12 +399,12 @@ test('links are reset once, or again and again until that is healed', async () =
   expect(await cluster.links.traffic(untouched)).toMatchObject({ connections: 1, resets: 0 });
 });
 
-test('disposal ends every process, also a stopped and a deaf one, and frees the ports', async () => {
+test('cluster disposal ends nodes that are stopped or ignore SIGTERM, and frees the ports', async () => {
   const basePort = await freeBasePort(portCount(3));
   const { cluster, exits } = await launch({ settings: { deaf: 'n2' }, basePort });
   const processes = processesOf(cluster);
   expect(alive(processes).length).toBe(4);
-  process.kill(defined(cluster.processes.pid(n3), 'it runs'), 'SIGSTOP');
+  process.kill(defined(cluster.processes.pid(n3), 'the node is running'), 'SIGSTOP');
   await Promise.all([cluster[Symbol.asyncDispose](), cluster[Symbol.asyncDispose]()]);
   expect(alive(processes)).toEqual([]);
   expect(exits).toEqual([]);
@@ -413,7 +413,7 @@ test('disposal ends every process, also a stopped and a deaf one, and frees the 
   expect(error.code).toBe('ECONNREFUSED');
 });
 
-test('disposal while a node is being started leaves none behind', async () => {
+test('cluster disposal during a node start leaves no process running', async () => {
   const { cluster } = await launch();
   await cluster.processes.kill(n1);
   const starting = cluster.processes.start(n1).catch(() => {});
@@ -425,7 +425,7 @@ test('disposal while a node is being started leaves none behind', async () => {
   await expect(cluster.processes.start(n1)).rejects.toThrow(UserError);
 });
 
-test('a kill that follows a start without waiting finds the process that it started', async () => {
+test('a kill that follows an unawaited start ends the started process', async () => {
   const { cluster } = await launch({ nodes: 1 });
   await cluster.processes.kill(n1);
   const starting = cluster.processes.start(n1);
@@ -434,7 +434,7 @@ test('a kill that follows a start without waiting finds the process that it star
   expect(cluster.processes.pid(n1)).toBeUndefined();
 });
 
-test('a launch that is aborted, at whatever step, leaves nothing behind', async () => {
+test('a launch that is aborted at any step leaves no listener behind', async () => {
   const basePort = await freeBasePort(portCount(3));
   for (const step of [1, 2, 3, 4]) {
     const ports: number[] = [];
@@ -458,7 +458,7 @@ test('a launch that is aborted, at whatever step, leaves nothing behind', async 
   }
 });
 
-test('a port that is lost to somebody else after it was found free is named all the same', async () => {
+test('a link port that another process takes after the free-port check is named in the error', async () => {
   await using claimed = await claimPorts(portCount(2));
   const layout = layOut([n1, n2], claimed.ports);
   const { port } = defined(layout.links[1], 'n2->n1');
@@ -480,7 +480,7 @@ test('a port that is lost to somebody else after it was found free is named all 
   });
 });
 
-test('a command that does not exist is an infrastructure error with the way to its log', async () => {
+test('a missing node command causes the infrastructure error GONG-E035', async () => {
   const launching = launch({
     target: { launch: () => ({ command: '/nonexistent/node', args: [], env: {} }) },
   });
@@ -491,25 +491,25 @@ test('a command that does not exist is an infrastructure error with the way to i
   });
 });
 
-/** A base with so many free ports behind it, which nobody else is given as long as the test runs. */
+/** Returns a base port followed by `count` free ports, which stay reserved during the test. */
 async function freeBasePort(count: number): Promise<number> {
   for (;;) {
     const claimed = await claimPorts(count);
     onTestFinished(() => claimed[Symbol.asyncDispose]());
     const { ports } = claimed;
-    const first = defined(ports[0], 'as many as asked for');
+    const first = defined(ports[0], 'at least one port was reserved');
     if (ports.at(-1) === first + count - 1) return first - 1;
   }
 }
 
-test('a base port fixes the ports; one that is in use is named, with its holder', async () => {
+test('a base port determines the ports, and a port in use is reported with its process', async () => {
   const base = await freeBasePort(portCount(2));
   {
     const { cluster } = await launch({ basePort: base, nodes: 2 });
     expect(cluster.url(n1)).toBe(`http://127.0.0.1:${base + 1}`);
     await cluster[Symbol.asyncDispose]();
   }
-  // n2's peer port, with two nodes.
+  // This is n2's peer port in a cluster of two nodes.
   const server = createServer().listen(base + 4, HOST);
   await once(server, 'listening');
   onTestFinished(() => void server.close());
@@ -523,7 +523,7 @@ test('a base port fixes the ports; one that is in use is named, with its holder'
   });
 });
 
-test('a port taken while its node was down is named when the node is started again', async () => {
+test('restarting a node fails with GONG-E031 if its port was taken while it was down', async () => {
   const { cluster } = await launch({ nodes: 1 });
   await cluster.processes.kill(n1);
   const port = Number(new URL(cluster.url(n1)).port);

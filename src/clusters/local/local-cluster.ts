@@ -20,13 +20,13 @@ import { SupervisorClient, SupervisorFailure } from './supervisor-client.ts';
 
 export interface LocalClusterParts extends NodeCommands {
   readonly layout: PortLayout;
-  /** Those of its nodes that belong to nobody until they are added; by default none. */
+  /** The nodes that are not initial members. By default there are none. */
   readonly spares?: readonly NodeId[];
   readonly logDir: string;
   readonly removeOnExit: readonly string[];
-  /** What keeps its ports for it; released when every node has ended. */
+  /** The port reservation, which is released after all nodes have exited. */
   readonly claimed?: AsyncDisposable | undefined;
-  /** What its nodes store. */
+  /** Access to the nodes' data files. */
   readonly files: FileControl;
 }
 
@@ -37,8 +37,8 @@ type LinkFault =
   | { readonly type: 'reset-every'; readonly everyNs: number };
 
 /**
- * Processes on this machine, with a proxy on every directed link between two nodes. Clients talk to
- * the nodes directly. A supervisor process runs the proxies and ends the nodes when the harness dies.
+ * A cluster of local processes with a proxy on every directed link. Clients connect to nodes
+ * directly. A supervisor process runs the proxies and kills the nodes if the harness dies.
  */
 export class LocalCluster implements Cluster {
   readonly nodes: readonly NodeId[];
@@ -51,7 +51,7 @@ export class LocalCluster implements Cluster {
   readonly #supervisor: SupervisorClient;
   readonly #listeners: ((exit: UnexpectedExit) => void)[];
   readonly #unheard: UnexpectedExit[];
-  /** The last thing that was asked about each node, settled or not. */
+  /** The most recently queued operation of each node. */
   readonly #turns = new Map<NodeId, Promise<unknown>>();
   #nextFault = 1;
 
@@ -97,7 +97,7 @@ export class LocalCluster implements Cluster {
   }
 
   /**
-   * Opens the proxies; starts no node yet.
+   * Opens the link proxies without starting any node.
    *
    * @throws UserError (`infrastructure`; GONG-E031 when a link's port is in use)
    */
@@ -136,14 +136,14 @@ export class LocalCluster implements Cluster {
     return `http://${HOST}:${this.#portsOf(node).clientPort}`;
   }
 
-  /** For the manifest, and for whoever wants to see the guardian at work. */
+  /** The supervisor's pid, for the run manifest and for tests. */
   get supervisorPid(): number | undefined {
     return this.#supervisor.pid;
   }
 
   /**
-   * Exits from before the first listener are kept for it. When the supervisor dies, every node that
-   * ran is reported once it is gone, with neither code nor signal: nobody saw how it ended.
+   * Earlier exits are delivered to the first listener. If the supervisor dies, each running node is
+   * reported after it exits, with an unknown (null) code and signal.
    */
   onUnexpectedExit(listener: (exit: UnexpectedExit) => void): void {
     this.#listeners.push(listener);
@@ -153,7 +153,7 @@ export class LocalCluster implements Cluster {
     });
   }
 
-  /** Stops everything; resolves when no process is left. May be called at any time, and again. */
+  /** Stops all processes and waits for their exit. Safe to call at any time, and repeatedly. */
   async [Symbol.asyncDispose](): Promise<void> {
     try {
       await this.#supervisor[Symbol.asyncDispose]();
@@ -162,7 +162,7 @@ export class LocalCluster implements Cluster {
     }
   }
 
-  /** One after the other for each node: a kill that follows a start finds the process it started. */
+  /** Serializes operations per node, so that a kill after a start finds the started process. */
   #inTurn<T>(node: NodeId, action: () => Promise<T>): Promise<T> {
     const before = this.#turns.get(node) ?? Promise.resolve();
     const turn = before.then(action, action);
@@ -172,12 +172,12 @@ export class LocalCluster implements Cluster {
 
   async #start(node: NodeId): Promise<void> {
     const ports = this.#portsOf(node);
-    // Somebody may have taken a port while the node was down; its own error would be hard to find.
+    // Another process may have taken a port while the node was down. Report that clearly.
     for (const port of [ports.clientPort, ports.peerPort]) {
       if (!(await hasListener(port))) continue;
-      throw await portInUse(port, this.#parts.layout, new Error(`${HOST}:${port} is listened on`));
+      throw await portInUse(port, this.#parts.layout, new Error(`another process is listening on ${HOST}:${port}`));
     }
-    const spec = defined(this.#parts.specs.get(node), 'every node has a way to start it');
+    const spec = defined(this.#parts.specs.get(node), 'every node has a launch spec');
     const logFile = join(this.#parts.logDir, `${node}.log`);
     try {
       await this.#supervisor.request({ type: 'start', node, spec, logFile });
@@ -188,7 +188,7 @@ export class LocalCluster implements Cluster {
         code: 'GONG-E035',
         what: `node ${node} could not be started`,
         why: error.message,
-        fix: `check that ${spec.command} exists and may be executed`,
+        fix: `check that ${spec.command} exists and is executable`,
         log: logFile,
         cause: error,
       });
@@ -199,14 +199,14 @@ export class LocalCluster implements Cluster {
     await this.#supervisor.request({ type, node: this.#known(node) });
   }
 
-  /** A fault of the links, in force until disposal. */
+  /** Injects a link fault, which stays active until the result is disposed. */
   async #begin(links: readonly Link[], what: LinkFault): Promise<AsyncDisposable> {
     const fault = this.#nextFault++;
     await this.#supervisor.request({ ...what, fault, links: this.#knownLinks(links) });
     let healing: Promise<null> | undefined;
     return {
       [Symbol.asyncDispose]: async () => {
-        // A cluster that was stopped in order has no links left to heal.
+        // A cluster that is shutting down has no links left to heal.
         if (this.#supervisor.isEnding) return;
         healing ??= this.#supervisor.request({ type: 'heal', fault });
         await healing;
@@ -216,7 +216,7 @@ export class LocalCluster implements Cluster {
 
   #portsOf(node: NodeId): PortLayout['nodes'][number] {
     const ports = this.#parts.layout.nodes.find((entry) => entry.node === node);
-    return defined(ports, `there is no node ${node}`);
+    return defined(ports, `unknown node ${node}`);
   }
 
   #known(node: NodeId): NodeId {

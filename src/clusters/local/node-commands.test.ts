@@ -7,7 +7,7 @@ const CHANGE = { first: '1', older: '1', newer: '2' };
 const specsOf = (version?: string) =>
   new Map([n1, n2].map((node) => [node, { command: `store-${version}`, args: [node], env: {} }]));
 
-test('a node keeps its new version for later starts, and the others keep theirs', () => {
+test('installing a version changes the start command of that node only', () => {
   const { specs, versions } = nodeCommands(specsOf, CHANGE);
   expect(versions?.install(n2, 'newer')).toEqual({ before: '1', after: '2' });
   expect(Array.from(specs.values(), ({ command }) => command)).toEqual(['store-1', 'store-2']);
@@ -19,6 +19,6 @@ test('a downgrade starts with the newer version', () => {
   expect(specs.get(n1)?.command).toBe('store-2');
 });
 
-test('a launch that ignores the version is refused', () => {
-  expect(() => nodeCommands(() => specsOf(), CHANGE)).toThrow('started by the same command');
+test('a target whose launch command ignores the version is rejected', () => {
+  expect(() => nodeCommands(() => specsOf(), CHANGE)).toThrow(expect.objectContaining({ code: 'GONG-E521' }) as Error);
 });

@@ -5,17 +5,17 @@ import type { LaunchSpec } from '../../contracts/target.ts';
 import { defined } from '../../lib/assert.ts';
 import { UserError } from '../../lib/user-error.ts';
 
-/** The command that starts each node next time. */
+/** The command for each node's next start. */
 export interface NodeCommands {
   readonly specs: ReadonlyMap<NodeId, LaunchSpec>;
-  /** Changes `specs`; present in a run with two versions. */
+  /** Switches a node's entry in `specs`. Present only in a run with two versions. */
   readonly versions?: VersionControl;
 }
 
 /**
- * Asks for the commands of both versions at once, so that a mistake shows before any node runs.
+ * Builds the commands of both versions up front, so that errors appear before any node starts.
  *
- * @throws UserError (`usage`, GONG-E521) when both versions are started alike
+ * @throws UserError (`usage`, GONG-E521) when both versions have the same commands
  */
 export function nodeCommands(
   specsOf: (version?: string) => ReadonlyMap<NodeId, LaunchSpec>,
@@ -27,16 +27,16 @@ export function nodeCommands(
     throw new UserError({
       kind: 'usage',
       code: 'GONG-E521',
-      what: `the versions ${change.older} and ${change.newer} are started by the same command`,
-      why: 'the run would only restart nodes, and prove nothing about an upgrade',
-      fix: 'name two different versions; in a target file, let launch use the version of its request',
+      what: `versions ${change.older} and ${change.newer} are started by the same command`,
+      why: 'the run would only restart nodes and would not test an upgrade',
+      fix: 'pass two different versions; in a target file, make launch use request.version',
     });
   }
   const specs = new Map(change.first === change.older ? byAge.older : byAge.newer);
   const changed = new Map<NodeId, string>();
   const install: VersionControl['install'] = (node, age) => {
     const before = changed.get(node) ?? change.first;
-    specs.set(node, defined(byAge[age].get(node), `there is no node ${node}`));
+    specs.set(node, defined(byAge[age].get(node), `unknown node ${node}`));
     changed.set(node, change[age]);
     return { before, after: change[age] };
   };

@@ -3,9 +3,9 @@ import path from 'node:path';
 import type { FileControl } from '../../contracts/cluster.ts';
 
 /**
- * The files of nodes that run on this machine. What is taken away waits beside their data.
+ * Gives access to local nodes' files. Removed files are stashed in `<node>.away`.
  *
- * @param dataDir - holds a directory for each node, called as it is
+ * @param dataDir - contains one directory per node, named after the node
  */
 export function filesIn(dataDir: string): FileControl {
   return {

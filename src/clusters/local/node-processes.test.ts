@@ -7,7 +7,7 @@ import { NodeProcesses } from './node-processes.ts';
 import { readStat } from './proc.ts';
 import type { NodeEvent } from './protocol.ts';
 
-// Generous: a busy machine is no bug.
+// The timeout allows for a busy machine.
 vi.setConfig({ testTimeout: 60_000 });
 
 const n1 = nodeId('n1');
@@ -21,21 +21,21 @@ function scene() {
     const spec = { command: 'sh', args: ['-c', script], env: {} };
     await processes.start(n1, spec, join(directory, 'n1.log'));
     const pid = events.findLast(({ type }) => type === 'spawned')?.pid;
-    if (pid === undefined) throw new Error('it was started');
+    if (pid === undefined) throw new Error('the node was not started');
     return pid;
   };
   const exits = () => events.filter((event) => event.type === 'exited');
   return { processes, start, exits };
 }
 
-/** Nothing else happens meanwhile: nobody has heard of its end when this returns. */
+/** Busy-waits for the exit, so that the event loop has not yet delivered the exit event. */
 function untilEnded(pid: number): void {
   while (readStat(pid)?.state !== 'Z');
 }
 
-// Where there is no /proc nobody can tell.
+// Detecting an unnoticed exit requires /proc.
 test.runIf(existsSync('/proc/self/stat'))(
-  'a node that has crashed a moment before it is asked to end has crashed',
+  'a node that exits just before a stop request is reported as crashed',
   async () => {
     const { processes, start, exits } = scene();
     untilEnded(await start('echo oh no; exit 3'));
@@ -43,12 +43,12 @@ test.runIf(existsSync('/proc/self/stat'))(
     expect(exits()).toMatchObject([{ code: 3, isExpected: false, lastLines: ['oh no'] }]);
     untilEnded(await start('exit 4'));
     await processes.stopAll(30_000);
-    // What its life before had said is not repeated.
+    // The output of the previous incarnation is not reported again.
     expect(exits()[1]).toMatchObject({ code: 4, isExpected: false, lastLines: [] });
   },
 );
 
-test('a node that ends because it was asked to has not crashed, whatever its exit code', async () => {
+test('a node that exits after a stop request is not reported as crashed, whatever its exit code', async () => {
   const { processes, start, exits } = scene();
   await start('trap "exit 5" TERM; while :; do sleep 0.01; done');
   await processes.end(n1, 30_000);

@@ -20,30 +20,24 @@ import { TimeLimitError, withTimeLimit } from './time-limit.ts';
 
 interface Running {
   readonly child: ChildProcess;
-  /** Resolves with its exit, or with its failure to come into being. */
+  /** Resolves when the process exits or fails to spawn. */
   readonly gone: Promise<void>;
-  /** What was asked for: `kill` ends by SIGKILL and nothing else, `stop` may end anyhow. */
+  /** The requested termination. After `kill` only SIGKILL is expected; after `stop`, any exit. */
   asked: 'nothing' | 'kill' | 'stop';
-  /** It was asked to stop (SIGSTOP), whether or not it has done so yet. */
+  /** True once SIGSTOP was sent, even if the process has not stopped yet. */
   isPaused: boolean;
-  /** The killed descendants that had left its group. Absent for a node whose children stay in it. */
+  /** Killed descendants outside the process group. Set only for nodes with detached children. */
   detached?: ProcessIdentity[];
 }
 
-/**
- * How long the kernel may take to end a process after SIGKILL, or to stop or continue one: whoever syncs a file
- * does not die before a busy disk has written it.
- */
+/** Time limit for a signal to take effect. A process in fsync dies only after the disk finishes. */
 const KILL_LIMIT_MS = 25_000;
-/**
- * What a node had started dies with it, unseen; where nobody takes in orphans it stays as a zombie. After so
- * long it is looked at whether it is one, which costs more.
- */
+/** Orphans of a node can remain as zombies. After this time, a slower check ignores zombies. */
 const GROUP_GLANCE_MS = 500;
-/** The kernel has no event for that: its state is looked at this often. */
+/** The polling interval for process states, for which the kernel offers no event. */
 const LOOK_MS = 2;
 
-/** The node processes, as children of the supervisor. */
+/** Manages the node processes, which are children of the supervisor. */
 export class NodeProcesses {
   readonly #running = new Map<NodeId, Running>();
   readonly #emit: (event: NodeEvent) => void;
@@ -54,22 +48,22 @@ export class NodeProcesses {
   }
 
   /**
-   * Resolves when the process runs.
+   * Resolves when the process is running.
    *
-   * @param spec - its `env` is added to the supervisor's own, which is the harness's
-   * @param logFile - stdout and stderr are appended to it
-   * @throws the operating system's error when the command cannot be run
+   * @param spec - its `env` extends the environment that the supervisor inherited from the harness
+   * @param logFile - receives stdout and stderr
+   * @throws the system error when the command cannot be run
    */
   async start(node: NodeId, spec: LaunchSpec, logFile: string): Promise<void> {
-    assert(!this.#isStopping, `${node} cannot start: the cluster is being stopped`);
-    assert(!this.#running.has(node), `${node} runs already`);
+    assert(!this.#isStopping, `${node} cannot start: the cluster is shutting down`);
+    assert(!this.#running.has(node), `${node} is already running`);
     const log = openSync(logFile, 'a');
     const saidBefore = lengthOf(logFile);
     let child: ChildProcess;
     try {
-      // stdin is a pipe that stays open as long as this process lives: its end tells a node to end.
+      // The stdin pipe closes when the supervisor dies, which signals the node to exit.
       child = spawn(spec.command, spec.args, {
-        // A process group of its own: the command may be a wrapper, and the node its child.
+        // Use a separate process group, because the command may be a wrapper around the node.
         detached: true,
         stdio: ['pipe', log, log],
         env: { ...process.env, ...spec.env },
@@ -88,16 +82,16 @@ export class NodeProcesses {
       this.#running.delete(node);
       gone.resolve();
       if (pid === undefined) return;
-      // What it started ends with it: nothing would hold that any more.
+      // Kill the node's children, which would otherwise be orphaned.
       signalGroup(running, 'SIGKILL');
-      // A node that crashed just before it was killed has crashed: nobody asked for that.
+      // A node that crashed just before it was killed still counts as crashed.
       const isExpected =
         running.asked === 'stop' || (running.asked === 'kill' && signal === 'SIGKILL');
       const said = isExpected ? [] : lastLines(logFile, saidBefore);
       this.#emit({ type: 'exited', node, pid, code, signal, isExpected, lastLines: said });
     });
     child.once('error', () => {
-      if (pid !== undefined) return; // about a signal or a message: the process lives on
+      if (pid !== undefined) return; // Only a signal or message failed; the process is alive.
       this.#running.delete(node);
       gone.resolve();
     });
@@ -105,21 +99,20 @@ export class NodeProcesses {
     if (pid !== undefined) this.#emit({ type: 'spawned', node, pid });
   }
 
-  /** SIGKILL; resolves when the process is gone, at once when the node is down. */
+  /** Sends SIGKILL and resolves when the process has exited. Has no effect on a stopped node. */
   async kill(node: NodeId): Promise<void> {
     const running = this.#running.get(node);
     if (running === undefined) return;
     if (running.asked === 'nothing') running.asked = 'kill';
     signalGroup(running, 'SIGKILL');
-    await withTimeLimit(running.gone, KILL_LIMIT_MS, `${node} did not end after SIGKILL`);
+    await withTimeLimit(running.gone, KILL_LIMIT_MS, `${node} did not exit after SIGKILL`);
     await groupGone(running);
   }
 
   /**
-   * SIGTERM, and SIGKILL when it still runs after `graceMs`, or is stopped and could not act on it. Resolves
-   * when the process is gone, at once when the node is down.
+   * Sends SIGTERM, then SIGKILL after `graceMs`. A paused node gets SIGKILL immediately.
    *
-   * @returns whether it ended by itself
+   * @returns whether the node exited gracefully; false if it was already down
    */
   async end(node: NodeId, graceMs: number): Promise<boolean> {
     const running = this.#running.get(node);
@@ -128,7 +121,7 @@ export class NodeProcesses {
       askToStop(running);
       signalGroup(running, 'SIGTERM');
       try {
-        await withTimeLimit(running.gone, graceMs, `${node} did not end after SIGTERM`);
+        await withTimeLimit(running.gone, graceMs, `${node} did not exit after SIGTERM`);
         await groupGone(running);
         return true;
       } catch (error) {
@@ -140,22 +133,22 @@ export class NodeProcesses {
   }
 
   /**
-   * SIGSTOP; resolves when the process is seen to be stopped. Its parent does it, who will end it
-   * whatever becomes of the harness: a stopped process cannot watch its stdin.
+   * Sends SIGSTOP and resolves when the process has stopped. A stopped process cannot watch its
+   * stdin, so only the supervisor, which kills it if the harness dies, may pause it.
    *
-   * @throws when the node is down, or ends meanwhile
+   * @throws when the node is down or exits meanwhile
    */
   async pause(node: NodeId): Promise<void> {
-    assert(!this.#isStopping, `${node} cannot be paused: the cluster is being stopped`);
+    assert(!this.#isStopping, `${node} cannot be paused: the cluster is shutting down`);
     const running = this.#running.get(node);
     if (running === undefined) throw new Error(`${node} is down`);
     running.isPaused = true;
     signalGroup(running, 'SIGSTOP');
     await this.#untilStopped(node, running, true);
-    if (this.#running.get(node) !== running) throw new Error(`${node} ended while it was paused`);
+    if (this.#running.get(node) !== running) throw new Error(`${node} exited while it was being paused`);
   }
 
-  /** SIGCONT; resolves when the process is not stopped any more, at once when the node is down. */
+  /** Sends SIGCONT and resolves when the process runs again. Has no effect if the node is down. */
   async resume(node: NodeId): Promise<void> {
     const running = this.#running.get(node);
     if (running === undefined) return;
@@ -164,7 +157,7 @@ export class NodeProcesses {
     running.isPaused = false;
   }
 
-  /** Resolves when the process is in that state, or gone. @throws TimeLimitError */
+  /** Resolves when the process is in the wanted state or has exited. @throws TimeLimitError */
   async #untilStopped(node: NodeId, running: Running, wanted: boolean): Promise<void> {
     const { pid } = running.child;
     if (pid === undefined) return;
@@ -172,26 +165,20 @@ export class NodeProcesses {
     while (this.#running.get(node) === running) {
       if ((await isStopped(pid)) === wanted) return;
       if (performance.now() > deadline) {
-        const what = `${node} was not seen to ${wanted ? 'stop' : 'go on'}`;
+        const what = `${node} did not ${wanted ? 'pause' : 'resume'}`;
         throw new TimeLimitError(`${what} within ${KILL_LIMIT_MS / 1000} s`);
       }
       await sleep(LOOK_MS);
     }
   }
 
-  /**
-   * SIGKILLs every node without waiting: stopped (SIGSTOP) ones die of it, too. Nobody asked for their
-   * ends by that: if somebody listens still, they are reported as unexpected.
-   */
+  /** Sends SIGKILL to all nodes without waiting. Their exits are reported as unexpected. */
   killAllNow(): void {
     this.#isStopping = true;
     for (const running of this.#running.values()) signalGroup(running, 'SIGKILL');
   }
 
-  /**
-   * Ends every node: SIGTERM, and SIGKILL for those that still run after `graceMs`. A stopped process
-   * could not act on SIGTERM and gets SIGKILL at once.
-   */
+  /** Sends SIGTERM to all nodes, then SIGKILL after `graceMs`. Paused nodes get SIGKILL at once. */
   async stopAll(graceMs: number): Promise<void> {
     this.#isStopping = true;
     for (const running of this.#running.values()) {
@@ -199,25 +186,21 @@ export class NodeProcesses {
       signalGroup(running, isPaused(running) ? 'SIGKILL' : 'SIGTERM');
     }
     try {
-      await this.#allGone(graceMs);
+      await this.waitUntilGone(graceMs);
     } catch {
       this.killAllNow();
-      await this.#allGone(KILL_LIMIT_MS);
+      await this.waitUntilGone(KILL_LIMIT_MS);
     }
   }
 
-  /** Resolves when no node runs. @throws TimeLimitError after `limitMs` */
+  /** Resolves when all nodes have exited. @throws TimeLimitError after `limitMs` */
   async waitUntilGone(limitMs: number): Promise<void> {
-    await this.#allGone(limitMs);
-  }
-
-  async #allGone(limitMs: number): Promise<void> {
     const all = Promise.all([...this.#running.values()].map((running) => running.gone));
-    await withTimeLimit(all, limitMs, `${[...this.#running.keys()].join(', ')} did not end`);
+    await withTimeLimit(all, limitMs, `${[...this.#running.keys()].join(', ')} did not exit`);
   }
 }
 
-/** Of one that has ended already, though its exit is not known yet, nobody has asked anything. */
+/** Marks the node's exit as expected, unless the process has already exited unnoticed. */
 function askToStop(running: Running): void {
   const { pid } = running.child;
   const stat = pid === undefined ? undefined : readStat(pid);
@@ -228,11 +211,11 @@ function isPaused({ child, isPaused }: Running): boolean {
   return isPaused || (child.pid !== undefined && readStat(child.pid)?.state === 'T');
 }
 
-/** To a node's process group, and to its detached children; false: nobody is left in the group. */
+/** Signals a node's process group and detached children. Returns false if the group is empty. */
 function signalGroup({ child, detached }: Running, signal: NodeJS.Signals | 0): boolean {
   if (child.pid === undefined) return false;
   try {
-    // After SIGTERM a server ends its children itself.
+    // On SIGTERM, a server stops its own children.
     if (detached !== undefined && signal !== 0 && signal !== 'SIGTERM') {
       const reached = signalDetached(child.pid, signal);
       if (signal === 'SIGKILL') detached.push(...reached);
@@ -243,7 +226,7 @@ function signalGroup({ child, detached }: Running, signal: NodeJS.Signals | 0): 
   }
 }
 
-/** What still dies may hold the ports that the node needs when it starts again. */
+/** Waits for the node's dying children, which may still hold the ports needed for a restart. */
 async function groupGone(running: Running): Promise<void> {
   const { pid } = running.child;
   if (pid === undefined) return;

@@ -1,7 +1,7 @@
 import { readdir, readFile, readlink } from 'node:fs/promises';
 
 const LISTEN = '0A';
-/** 127.0.0.1 and "any", as IPv4 and as IPv6: the local addresses that are in our way. */
+/** The local addresses that conflict with ours: 127.0.0.1 and the wildcard, in IPv4 and IPv6. */
 const addresses = [
   '0100007F',
   '00000000',
@@ -10,8 +10,8 @@ const addresses = [
 ];
 
 /**
- * Who has a TCP port, as far as the system tells: `pid 4121 (node server.js)`. Linux only, and only
- * processes of the same user, unless run by root.
+ * Describes the process that uses a TCP port, such as `pid 4121 (node server.js)`. This works only
+ * on Linux, and without root only for the same user's processes.
  */
 export async function describeHolder(port: number): Promise<string | undefined> {
   const inode = await socketInode(port);
@@ -23,18 +23,18 @@ export async function describeHolder(port: number): Promise<string | undefined> 
   return `pid ${pid} (${words.length > 60 ? `${words.slice(0, 59)}…` : words})`;
 }
 
-/** Whether somebody listens on the port, asked without touching it. False where nobody can tell. */
+/** Returns whether a socket listens on the port, without connecting. Always false outside Linux. */
 export async function hasListener(port: number): Promise<boolean> {
   return (await sockets(port)).some((socket) => socket.state === LISTEN);
 }
 
-/** The listening socket's inode, or else that of a connection that has the port as its own. */
+/** Returns the inode of the listening socket, or else of a connection with this local port. */
 async function socketInode(port: number): Promise<string | undefined> {
   const all = await sockets(port);
   return (all.find((socket) => socket.state === LISTEN) ?? all[0])?.inode;
 }
 
-/** Rows of /proc/net/tcp and tcp6 with this local port, see proc_pid_net(5). */
+/** Returns the rows of /proc/net/tcp and tcp6 with this local port (see proc_pid_net(5)). */
 async function sockets(port: number): Promise<{ state: string; inode: string }[]> {
   const suffix = `:${port.toString(16).toUpperCase().padStart(4, '0')}`;
   const tables = await Promise.all(['/proc/net/tcp', '/proc/net/tcp6'].map(readOrEmpty));
@@ -56,8 +56,7 @@ async function pidWithSocket(inode: string): Promise<string | undefined> {
   return undefined;
 }
 
-// Whatever cannot be read (another system, another user's process, a process that just ended) has
-// nothing to tell.
+// Reading fails outside Linux, for another user's process, and for a process that just exited.
 async function readOrEmpty(path: string): Promise<string> {
   return readFile(path, 'utf8').catch(() => '');
 }

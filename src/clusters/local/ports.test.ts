@@ -9,7 +9,7 @@ import { HOST } from './protocol.ts';
 
 const nodes = ['n1', 'n2', 'n3'].map(nodeId);
 
-test('ports behind a base: clients, then peers, then links by from and to, then the dialer', () => {
+test('ports after the base port are assigned to clients, peers, links and the dialer, in that order', () => {
   const layout = layOut(nodes, portsFrom(7100, 3));
   expect(layout.nodes).toEqual([
     { node: 'n1', clientPort: 7101, peerPort: 7104 },
@@ -34,20 +34,20 @@ test('a base port whose cluster would not fit below 32768 is a usage error', () 
   }
 });
 
-test('free ports are distinct, below 32768, and not those that somebody listens on', async () => {
+test('reserved ports are distinct and below 32768', async () => {
   await using claimed = await claimPorts(42);
   const { ports } = claimed;
   expect(new Set(ports).size).toBe(42);
   expect(Math.max(...ports)).toBeLessThan(32_768);
 });
 
-test('no free port is one that fetch refuses', async () => {
+test('ports that fetch blocks are never reserved', async () => {
   const blockOf10080 = 2;
   await using claimed = await claimPorts(30, blockOf10080);
   expect(claimed.ports).not.toContain(10_080);
 });
 
-test('ports that are claimed are given to nobody else, though nobody listens on them', async () => {
+test('reserved ports are not reserved again, although nothing listens on them', async () => {
   const start = Math.floor(Math.random() * 500);
   await using one = await claimPorts(42, start);
   await using other = await claimPorts(42, start);
@@ -55,7 +55,7 @@ test('ports that are claimed are given to nobody else, though nobody listens on 
   expect(await Promise.all(one.ports.map(hasListener))).toEqual(one.ports.map(() => false));
 });
 
-test('a claim ends with its disposal', async () => {
+test('disposing of a port reservation releases it', async () => {
   const claimed = await claimPorts(1);
   const claim = (claimed.ports[0] ?? 0) - 1;
   const isOurs = async (): Promise<boolean> =>
@@ -66,7 +66,7 @@ test('a claim ends with its disposal', async () => {
   expect(await isOurs()).toBe(false);
 });
 
-test.runIf(process.platform === 'linux')('the holder of a port is found in /proc', async () => {
+test.runIf(process.platform === 'linux')('the process that listens on a port is found through /proc', async () => {
   await using claimed = await claimPorts(1);
   const [port = 0] = claimed.ports;
   expect([await hasListener(port), await describeHolder(port)]).toEqual([false, undefined]);

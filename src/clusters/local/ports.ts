@@ -6,11 +6,11 @@ import { UserError } from '../../lib/user-error.ts';
 import { describeHolder } from './port-holder.ts';
 import { HOST } from './protocol.ts';
 
-/** Above, the kernel may have given a port to somebody's outgoing connection. */
+/** Higher ports are ephemeral: the kernel assigns them to outgoing connections. */
 const PORT_MAX = 32_767;
-/** Where to look for free ports: above the well-known services. */
+/** The search for free ports starts here, above the ports of well-known services. */
 const SEARCH_FROM = 10_000;
-/** Ports that are claimed together: as many as five nodes need, and the one that claims them. */
+/** The number of ports reserved together: enough for five nodes, plus one as the lock. */
 const BLOCK = 32;
 const BLOCKS = Math.floor((PORT_MAX + 1 - SEARCH_FROM) / BLOCK);
 const PORT_MIN = 1_024;
@@ -28,22 +28,19 @@ export interface LinkPort extends Link {
 export interface PortLayout {
   readonly nodes: readonly NodePorts[];
   readonly links: readonly LinkPort[];
-  /** Where nodes dial each other that know one address of each for all: see `LinkDialer`. */
+  /** The port of the shared SOCKS proxy (see `LinkDialer`). */
   readonly dialerPort: number;
 }
 
-/** Two for each node, one for each directed link between two nodes, and one for all. */
+/** Counts two ports per node, one per directed link, and one for the SOCKS proxy. */
 export function portCount(nodes: number): number {
   return 2 * nodes + nodes * (nodes - 1) + 1;
 }
 
-/**
- * Deals out ports in a fixed order: the client ports of all nodes, the peer ports of all nodes, then
- * the links, by `from` and then by `to`, and the dialer.
- */
+/** Assigns ports in a fixed order: client ports, peer ports, links (by `from`, `to`), dialer. */
 export function layOut(nodes: readonly NodeId[], ports: readonly number[]): PortLayout {
-  assert(ports.length === portCount(nodes.length), 'as many ports as the layout needs');
-  const at = (index: number): number => defined(ports[index], 'counted above');
+  assert(ports.length === portCount(nodes.length), 'the number of ports matches the layout');
+  const at = (index: number): number => defined(ports[index], 'the port index is in range');
   const pairs = nodes.flatMap((from) =>
     nodes.filter((to) => to !== from).map((to) => ({ from, to })),
   );
@@ -55,17 +52,16 @@ export function layOut(nodes: readonly NodeId[], ports: readonly number[]): Port
 }
 
 /**
- * A node's address for all others, where they dial through `LinkDialer`. It is nobody's in the world (RFC 5737):
- * who dials it past the dialer reaches nothing. No name, which would be looked up, and none of this
- * machine, for which programs leave out their proxy.
+ * Returns the address that a node advertises when peers connect through `LinkDialer`. It is
+ * unroutable (RFC 5737), so bypassing the dialer fails. A host name would trigger a DNS lookup, and
+ * programs skip their proxy for local addresses.
  */
 export function commonHost(nodes: readonly NodeId[], node: NodeId): string {
   return `192.0.2.${nodes.indexOf(node) + 1}`;
 }
 
 /**
- * The ports of a cluster of `nodes` nodes with `--base-port B`, in the order of `layOut`: B+1 … B+N
- * are the clients', B+N+1 … B+2N the peers', the N(N-1) after them the links', and the last the dialer's.
+ * Returns the consecutive ports from `basePort + 1` that a cluster needs.
  *
  * @throws UserError (`usage`, GONG-E032) when they do not fit between 1024 and 32767
  */
@@ -76,27 +72,24 @@ export function portsFrom(basePort: number, nodes: number): readonly number[] {
       kind: 'usage',
       code: 'GONG-E032',
       what: `--base-port ${basePort} does not leave room for ${nodes} nodes`,
-      why: `${count} ports behind it are needed, all of them between ${PORT_MIN} and ${PORT_MAX}`,
+      why: `the next ${count} ports are needed, and all must be between ${PORT_MIN} and ${PORT_MAX}`,
       fix: `pass --base-port with a number from ${PORT_MIN - 1} to ${PORT_MAX - count}`,
     });
   }
   return Array.from({ length: count }, (_, i) => basePort + 1 + i);
 }
 
-/** Ports that nobody else who claims is given, though nobody may listen on them; until disposal. */
+/** Ports that no other Gong cluster gets until disposal, even while nothing listens on them. */
 export interface ClaimedPorts extends AsyncDisposable {
   readonly ports: readonly number[];
 }
 
 /**
- * Free ports, found by binding each, from a random start so that clusters that come up at the same
- * time seldom look at the same ones. None that a browser would refuse to ask.
+ * Reserves free ports, skipping those that browsers and `fetch` block. Listening on the first port
+ * of a block locks the whole block, so a stopped node's ports stay reserved.
  *
- * Ports are claimed in blocks, by listening on the first of a block: the ports of a node that is down
- * are still its cluster's, and not free for another one that looks for some just then.
- *
- * @param start - the number of the block to begin with
- * @throws UserError (`infrastructure`, GONG-E031) when there are not enough
+ * @param start - the first block to try; random by default, to avoid races between clusters
+ * @throws UserError (`infrastructure`, GONG-E031) when there are not enough free ports
  */
 export async function claimPorts(
   count: number,
@@ -123,7 +116,7 @@ export async function claimPorts(
     code: 'GONG-E031',
     what: `only ${free.length} of ${count} ports are free`,
     why: `every port from ${SEARCH_FROM} to ${PORT_MAX} on ${HOST} was tried`,
-    fix: 'stop what listens there (ss -ltnp shows it), or run fewer nodes',
+    fix: 'stop the processes that listen on these ports (see ss -ltnp), or run fewer nodes',
   });
 }
 
@@ -135,7 +128,7 @@ export async function requireFree(layout: PortLayout): Promise<void> {
   }
 }
 
-/** What to tell the user about a port that could not be bound: who has it, where that can be found. */
+/** Returns the error for a port that could not be bound, naming its process if possible. */
 export async function portInUse(
   port: number,
   layout: PortLayout,
@@ -148,7 +141,7 @@ export async function portInUse(
     code: 'GONG-E031',
     what: `port ${port} for ${role} is in use`,
     why: holder === undefined ? cause.message : `port ${port} is held by ${holder}`,
-    fix: 'stop that process, or pass another --base-port (without it free ports are found)',
+    fix: 'stop that process, pass another --base-port, or omit --base-port to use free ports',
     cause,
   });
 }
@@ -161,11 +154,11 @@ function rolesOf(layout: PortLayout): readonly { readonly port: number; readonly
     })),
     ...layout.nodes.map(({ node, peerPort }) => ({ port: peerPort, role: `${node}'s peers` })),
     ...layout.links.map(({ from, to, port }) => ({ port, role: `the link ${from}->${to}` })),
-    { port: layout.dialerPort, role: 'what nodes dial each other through' },
+    { port: layout.dialerPort, role: 'the SOCKS proxy between nodes' },
   ];
 }
 
-/** Why nobody can listen on the port; undefined if it is free. */
+/** Returns the error from listening on the port, or undefined if the port is free. */
 export async function bindError(port: number): Promise<Error | undefined> {
   const server = await bound(port);
   if (server instanceof Error) return server;
@@ -173,7 +166,7 @@ export async function bindError(port: number): Promise<Error | undefined> {
   return undefined;
 }
 
-/** Somebody who listens there and answers nobody. It keeps no process alive. */
+/** Occupies a port with a server that drops connections and does not keep the process alive. */
 function bound(port: number): Promise<Server | Error> {
   return new Promise((resolve) => {
     const server = createServer((connection) => connection.destroy());

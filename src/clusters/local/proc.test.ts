@@ -11,7 +11,7 @@ test.runIf(hasPs)('/proc and ps agree on whether a process is stopped', async ()
   const child = spawn('sleep', ['60']);
   onTestFinished(() => void child.kill('SIGKILL'));
   await once(child, 'spawn');
-  const pid = defined(child.pid, 'it runs');
+  const pid = defined(child.pid, 'the process is running');
   const both = async (): Promise<boolean[]> => [await isStopped(pid), await isStoppedByPs(pid)];
   expect(await both()).toEqual([false, false]);
   child.kill('SIGSTOP');
@@ -22,10 +22,10 @@ test.runIf(hasPs)('/proc and ps agree on whether a process is stopped', async ()
 });
 
 test.runIf(process.platform === 'linux')(
-  'a group runs as long as one of its processes does, whether or not its leader is left',
+  'a process group counts as running while any member runs, even after its leader exited',
   async () => {
     const leader = spawn('sh', ['-c', 'sleep 600 &'], { detached: true, stdio: 'ignore' });
-    const group = defined(leader.pid, 'it runs');
+    const group = defined(leader.pid, 'the process is running');
     await once(leader, 'exit');
     expect(isGroupRunning(group)).toBe(true);
     process.kill(-group, 'SIGKILL');

@@ -3,10 +3,10 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 
-/** A process, so that a later one with the same pid is not taken for it. */
+/** Identifies a process even if its pid is reused later. */
 export interface ProcessIdentity {
   readonly pid: number;
-  /** When it started, in clock ticks since boot; undefined where there is no `/proc`. */
+  /** The start time in clock ticks since boot, or undefined without `/proc`. */
   readonly startTicks: string | undefined;
 }
 
@@ -14,13 +14,12 @@ interface ProcessStat {
   /** One letter: `R`unning, `S`leeping, s`T`opped, `Z`ombie, … See proc_pid_stat(5). */
   readonly state: string;
   readonly parent: number;
-  /** The id of its process group. */
   readonly group: number;
   readonly threads: number;
   readonly startTicks: string;
 }
 
-/** Linux only; undefined elsewhere, and when there is no such process. */
+/** Returns undefined outside Linux, and when the process does not exist. */
 export function readStat(pid: number): ProcessStat | undefined {
   let text: string;
   try {
@@ -28,7 +27,7 @@ export function readStat(pid: number): ProcessStat | undefined {
   } catch {
     return undefined;
   }
-  // The second field is the command in parentheses, and may itself hold spaces and parentheses.
+  // The second field is the command in parentheses, which may contain spaces and parentheses.
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
   const [state, startTicks] = [fields[0], fields[19]];
   if (state === undefined || startTicks === undefined) return undefined;
@@ -36,34 +35,34 @@ export function readStat(pid: number): ProcessStat | undefined {
   return { state, parent, group, threads: Number(fields[17]), startTicks };
 }
 
-/** A zombie runs nothing and holds nothing open, once all of its threads have ended. */
+/** A zombie counts as exited once its threads are gone, because it then holds no resources. */
 export function hasEnded({ state, threads }: ProcessStat): boolean {
   return (state === 'Z' || state === 'X') && threads <= 1;
 }
 
-/** Whether a signal (SIGSTOP) keeps the process from running; false when there is no such process. */
+/** Returns whether a signal such as SIGSTOP has stopped the process. False if it does not exist. */
 export async function isStopped(pid: number): Promise<boolean> {
   if (existsSync('/proc/self/stat')) return readStat(pid)?.state === 'T';
   return isStoppedByPs(pid);
 }
 
-/** The same where there is no `/proc`. */
+/** The fallback of `isStopped` for systems without `/proc`. */
 export async function isStoppedByPs(pid: number): Promise<boolean> {
   try {
     const { stdout } = await promisify(execFile)('ps', ['-o', 'stat=', '-p', String(pid)]);
     return stdout.trim().startsWith('T');
   } catch {
-    // ps ends with 1 when it finds none.
+    // ps exits with 1 when the process does not exist.
     return false;
   }
 }
 
-/** To be asked while the process certainly runs. */
+/** Call this only while the process is certainly running. */
 export function identify(pid: number): ProcessIdentity {
   return { pid, startTicks: readStat(pid)?.startTicks };
 }
 
-/** False for a zombie, too. */
+/** Returns false for a zombie too. */
 export function isAlive(identity: ProcessIdentity): boolean {
   try {
     process.kill(identity.pid, 0);
@@ -76,7 +75,7 @@ export function isAlive(identity: ProcessIdentity): boolean {
   return !hasEnded(stat);
 }
 
-/** Whether a process of that group runs, zombies left out. Linux only; false elsewhere. */
+/** Returns whether the process group has a member that is not a zombie. False outside Linux. */
 export function isGroupRunning(group: number): boolean {
   if (!existsSync('/proc/self/stat')) return false;
   return readdirSync('/proc').some((name) => {
@@ -86,8 +85,8 @@ export function isGroupRunning(group: number): boolean {
 }
 
 /**
- * Signals the descendants of a group's leader that have left the group, and returns them. Linux only.
- * It stops the group first, so that it starts no more of them: the caller signals the group next.
+ * Signals and returns the descendants that have left a process group (Linux only). The group is
+ * stopped first, so that it cannot fork more; the caller must signal it next.
  */
 export function signalDetached(leader: number, signal: NodeJS.Signals): readonly ProcessIdentity[] {
   if (!existsSync('/proc/self/stat')) return [];
@@ -104,24 +103,24 @@ export function signalDetached(leader: number, signal: NodeJS.Signals): readonly
   return detached;
 }
 
-/** SIGKILL, if it is still that process; resolves to whether it was gone within `limitMs`. */
+/** Sends SIGKILL unless the pid was reused. Returns whether the process exited within `limitMs`. */
 export async function killAndWait(identity: ProcessIdentity, limitMs: number): Promise<boolean> {
   const deadline = performance.now() + limitMs;
   if (isAlive(identity)) {
-    // First what it started, if it leads a group.
+    // If the process leads a group, kill its descendants first.
     signalDetached(identity.pid, 'SIGKILL');
     trySignal(-identity.pid, 'SIGKILL');
     trySignal(identity.pid, 'SIGKILL');
   }
   while (isAlive(identity)) {
     if (performance.now() > deadline) return false;
-    // Not our child: the kernel has no event for its end.
+    // Poll, because only a parent gets an exit event.
     await sleep(10);
   }
   return true;
 }
 
-/** Sends a signal; that the process may be gone already is no error. */
+/** Sends a signal and ignores that the process may no longer exist. */
 export function trySignal(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal);

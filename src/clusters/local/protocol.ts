@@ -2,35 +2,35 @@ import type { LinkDelay, LinkTraffic } from '../../contracts/cluster.ts';
 import type { Link, NodeId } from '../../contracts/names.ts';
 import type { LaunchSpec } from '../../contracts/target.ts';
 
-/** What the harness and the supervisor say to each other, over Node's IPC channel. */
+/** IPC messages between the harness and the supervisor. */
 
-/** Everything listens, and is dialled, here: a local cluster never leaves the machine. */
+/** The address of all listeners. A local cluster's traffic never leaves the machine. */
 export const HOST = '127.0.0.1';
 
-/** A link's proxy: the port that `from` dials, and the peer port of `to` behind it. */
+/** A link proxy's configuration: the port that `from` connects to, and the peer port of `to`. */
 export interface LinkSpec extends Link {
   readonly port: number;
   readonly targetPort: number;
-  /** Where `to` is; by default on this machine. */
+  /** The host of `to`. The default is this machine. */
   readonly targetHost?: string;
 }
 
-/** Where nodes dial addresses that are the same for all: see `LinkDialer`. */
+/** The configuration of the shared SOCKS proxy (see `LinkDialer`). */
 export interface DialerSpec {
   readonly port: number;
-  /** Whose address each is. */
+  /** The node behind each advertised address. */
   readonly hosts: readonly { readonly host: string; readonly node: NodeId }[];
 }
 
-/** What is asked of whoever runs the proxies. */
+/** A request to the process that runs the link proxies. */
 export type LinkRequest =
-  /** First of all: opens the proxies. */
+  /** Opens the proxies. This must be the first request. */
   | {
       readonly type: 'open';
       readonly links: readonly LinkSpec[];
       readonly dialer?: DialerSpec;
     }
-  /** `fault` is a number of the harness's choosing, by which it heals later. */
+  /** `fault` is an id that the harness chooses and later passes to `heal`. */
   | { readonly type: 'cut'; readonly fault: number; readonly links: readonly Link[] }
   | {
       readonly type: 'slow';
@@ -64,12 +64,12 @@ export type Request =
       readonly logFile: string;
     }
   | { readonly type: 'kill' | 'pause' | 'resume'; readonly node: NodeId }
-  /** Ends one node by SIGTERM; answers whether that was enough. */
+  /** Stops one node with SIGTERM. The result is whether the node exited gracefully. */
   | { readonly type: 'end'; readonly node: NodeId; readonly graceMs: number }
-  /** Ends every node, then the proxies; the supervisor exits after its answer. */
+  /** Stops all nodes and then the proxies. The supervisor exits after responding. */
   | { readonly type: 'stop'; readonly graceMs: number };
 
-/** What the answer to a request carries. */
+/** The result type of a request. */
 export type ResultOf<R extends Request> = R extends { readonly type: 'traffic' }
   ? LinkTraffic
   : R extends { readonly type: 'reset' }
@@ -78,7 +78,6 @@ export type ResultOf<R extends Request> = R extends { readonly type: 'traffic' }
       ? boolean
       : null;
 
-/** What any answer may carry. */
 export type SupervisorResult = LinkTraffic | number | boolean | null;
 
 export interface ToSupervisor {
@@ -86,14 +85,14 @@ export interface ToSupervisor {
   readonly request: Request;
 }
 
-/** An error on its way over the channel. `errno` and `port` where the operating system said so. */
+/** A serialized error. `errno` and `port` are set for system errors. */
 export interface Failure {
   readonly message: string;
   readonly errno?: string;
   readonly port?: number;
 }
 
-/** How a node's process came and went; in the order in which it happened. */
+/** A start or exit of a node process. Events are delivered in order. */
 export type NodeEvent =
   | { readonly type: 'spawned'; readonly node: NodeId; readonly pid: number }
   | {
@@ -102,14 +101,14 @@ export type NodeEvent =
       readonly pid: number;
       readonly code: number | null;
       readonly signal: string | null;
-      /** True when a `kill`, an `end` or a `stop` asked for it. */
+      /** True when a `kill`, `end` or `stop` request caused the exit. */
       readonly isExpected: boolean;
-      /** Of one that nobody asked for: what the node said last. */
+      /** The node's last log lines, if the exit was unexpected. */
       readonly lastLines: readonly string[];
     };
 
 export type FromSupervisor =
-  /** It listens to requests, and from now on it guards. */
+  /** The supervisor accepts requests and will clean up if the harness dies. */
   | { readonly type: 'ready' }
   | { readonly type: 'done'; readonly id: number; readonly result: SupervisorResult }
   | { readonly type: 'failed'; readonly id: number; readonly failure: Failure }

@@ -1,8 +1,6 @@
 /**
- * The server's half of SOCKS5 (RFC 1928) as far as it is needed here: CONNECT, with a user name and a password
- * (RFC 1929). Each reader is given what has arrived so far.
- *
- * @returns undefined while more has to come
+ * The result of parsing a SOCKS5 client message (RFC 1928, with the login of RFC 1929) from the
+ * bytes received so far. It is undefined while the message is incomplete.
  */
 type Read<T> = (T & { readonly bytes: number }) | 'malformed' | undefined;
 
@@ -16,13 +14,13 @@ const NAME = 3;
 type Answer =
   'useLogin' | 'noMethod' | 'loginAccepted' | 'loginRefused' | 'connected' | 'unreachable';
 
-/** What is answered. */
+/** The server's responses. */
 export const SOCKS: Readonly<Record<Answer, Buffer>> = {
   useLogin: Buffer.from([VERSION, LOGIN_METHOD]),
   noMethod: Buffer.from([VERSION, 0xff]),
   loginAccepted: Buffer.from([LOGIN_VERSION, 0]),
   loginRefused: Buffer.from([LOGIN_VERSION, 1]),
-  /** Bound to 0.0.0.0:0: nobody asks. */
+  /** Reports the bound address as 0.0.0.0:0, which clients ignore. */
   connected: Buffer.from([VERSION, 0, 0, IPV4, 0, 0, 0, 0, 0, 0]),
   unreachable: Buffer.from([VERSION, 4, 0, IPV4, 0, 0, 0, 0, 0, 0]),
 };

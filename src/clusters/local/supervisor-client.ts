@@ -17,15 +17,15 @@ import type {
 import { withTimeLimit } from './time-limit.ts';
 
 const READY_LIMIT_MS = 20_000;
-/** More than the supervisor itself allows a node to die in. */
+/** This must exceed the time that the supervisor allows a node to exit. */
 const ANSWER_LIMIT_MS = 60_000;
 const STOP_GRACE_MS = 2_000;
 const LAST_RESORT_LIMIT_MS = 25_000;
 
-/** The supervisor refused, or failed at, what it was asked. */
+/** The supervisor responded to a request with an error. */
 export class SupervisorFailure extends Error {
   override readonly name = 'SupervisorFailure';
-  /** The operating system's word for it, such as `EADDRINUSE`. */
+  /** The system error code, such as `EADDRINUSE`. */
   readonly errno: string | undefined;
   readonly port: number | undefined;
 
@@ -38,19 +38,16 @@ export class SupervisorFailure extends Error {
 
 export interface SupervisorOptions {
   readonly logFile: string;
-  /** Directories that it deletes when the harness dies. */
+  /** Directories that the supervisor deletes if the harness dies. */
   readonly removeOnExit: readonly string[];
   /**
-   * Hears of every node that comes or goes, in order; also of those that go because the supervisor
-   * died: as unexpected, with neither code nor signal.
+   * Called in order for each node start and exit. If the supervisor dies, its nodes are reported as
+   * unexpected exits without a code or signal.
    */
   readonly onNodeEvent: (event: NodeEvent) => void;
 }
 
-/**
- * The harness's end of the channel to a supervisor, which it starts and ends. It knows every node's
- * pid, so that no node outlives a supervisor that is killed itself.
- */
+/** Starts, calls and stops a supervisor. Tracks node pids, to kill them if the supervisor dies. */
 export class SupervisorClient implements AsyncDisposable {
   readonly #child: ChildProcess;
   readonly #logFile: string;
@@ -69,7 +66,7 @@ export class SupervisorClient implements AsyncDisposable {
     this.#onNodeEvent = options.onNodeEvent;
     const log = openSync(options.logFile, 'a');
     try {
-      // Detached: in a session of its own, no Ctrl-C on a terminal reaches it or its nodes.
+      // A detached session keeps Ctrl-C from reaching the supervisor and its nodes.
       this.#child = spawn(
         process.execPath,
         [fileURLToPath(new URL('./supervisor.ts', import.meta.url)), ...options.removeOnExit],
@@ -79,7 +76,7 @@ export class SupervisorClient implements AsyncDisposable {
       closeSync(log);
     }
     this.#child.on('message', (message) => {
-      // Our own supervisor, of the same version: its messages are what their types say.
+      // The supervisor is the same version of Gong, so its messages need no validation.
       this.#receive(message as FromSupervisor);
     });
     this.#child.on('error', (error) => {
@@ -87,25 +84,20 @@ export class SupervisorClient implements AsyncDisposable {
       if (this.#child.pid === undefined) this.#hasExited(`did not start: ${error.message}`);
     });
     this.#child.on('exit', (code, signal) => {
-      this.#hasExited(signal === null ? `ended with code ${code}` : `was ended by ${signal}`);
+      this.#hasExited(signal === null ? `exited with code ${code}` : `was killed by ${signal}`);
     });
-    // Messages that the supervisor sent before it ended may come after the news of its end; when the
-    // channel closes there are no more.
+    // Messages may still arrive after the exit event, but not after the channel closes.
     this.#child.on('disconnect', () => {
       this.#isLost();
     });
-    this.#ready.promise.catch(() => {}); // whoever waits for it hears of it
+    this.#ready.promise.catch(() => {}); // `start` handles the rejection.
   }
 
-  /**
-   * Starts a supervisor; resolves when it is on guard.
-   *
-   * @throws UserError (`infrastructure`)
-   */
+  /** Starts a supervisor and resolves when it is ready. @throws UserError (`infrastructure`) */
   static async start(options: SupervisorOptions): Promise<SupervisorClient> {
     const client = new SupervisorClient(options);
     try {
-      await withTimeLimit(client.#ready.promise, READY_LIMIT_MS, 'the supervisor was not ready');
+      await withTimeLimit(client.#ready.promise, READY_LIMIT_MS, 'the supervisor did not become ready');
       return client;
     } catch (error) {
       await client[Symbol.asyncDispose]();
@@ -117,19 +109,19 @@ export class SupervisorClient implements AsyncDisposable {
     return this.#child.pid;
   }
 
-  /** True from the beginning of its disposal. */
+  /** True once disposal has started. */
   get isEnding(): boolean {
     return this.#isEnding;
   }
 
-  /** The node's process, as far as has been reported. */
+  /** Returns the node's last reported pid, or undefined if the node is down. */
   pidOf(node: NodeId): number | undefined {
     return this.#running.get(node)?.pid;
   }
 
   /**
-   * @throws SupervisorFailure when it answers with an error
-   * @throws UserError (`infrastructure`) when it is gone, or does not answer in time
+   * @throws SupervisorFailure when the supervisor responds with an error
+   * @throws UserError (`infrastructure`) when the supervisor has exited or times out
    */
   async request<R extends Request>(request: R): Promise<ResultOf<R>> {
     const isTooLate = this.#isEnding && request.type !== 'stop';
@@ -142,8 +134,8 @@ export class SupervisorClient implements AsyncDisposable {
       if (error) waiting.reject(this.#failed(error));
     });
     try {
-      const what = `the supervisor did not answer to '${request.type}'`;
-      // The protocol pairs each request's type with this type of answer.
+      const what = `the supervisor did not respond to '${request.type}'`;
+      // The protocol determines the response type from the request type.
       return (await withTimeLimit(waiting.promise, ANSWER_LIMIT_MS, what)) as ResultOf<R>;
     } catch (error) {
       if (error instanceof SupervisorFailure || error instanceof UserError) throw error;
@@ -154,7 +146,7 @@ export class SupervisorClient implements AsyncDisposable {
   }
 
   /**
-   * Stops nodes and supervisor, and resolves when none of them runs any more.
+   * Stops the nodes and the supervisor, and resolves when all have exited.
    *
    * @throws UserError (`infrastructure`) when a process survives SIGKILL
    */
@@ -167,14 +159,14 @@ export class SupervisorClient implements AsyncDisposable {
     this.#isEnding = true;
     try {
       await this.request({ type: 'stop', graceMs: STOP_GRACE_MS });
-      await withTimeLimit(this.#exited.promise, LAST_RESORT_LIMIT_MS, 'the supervisor did not end');
+      await withTimeLimit(this.#exited.promise, LAST_RESORT_LIMIT_MS, 'the supervisor did not exit');
     } catch {
-      // It is dead, or deaf, or could not end a node: then from here, by pid.
+      // The supervisor is dead, hung or failed to stop a node, so kill the processes by pid.
       if (this.#exitText === undefined) this.#child.kill('SIGKILL');
     }
     await this.#killLeftovers();
     if (this.#child.pid !== undefined) {
-      await withTimeLimit(this.#exited.promise, LAST_RESORT_LIMIT_MS, 'the supervisor did not end');
+      await withTimeLimit(this.#exited.promise, LAST_RESORT_LIMIT_MS, 'the supervisor did not exit');
     }
   }
 
@@ -211,11 +203,11 @@ export class SupervisorClient implements AsyncDisposable {
   }
 
   #isLost(): void {
-    // A node that survives SIGKILL is found, and told of, again at disposal.
+    // Disposal retries and reports any node that survives SIGKILL.
     if (!this.#isEnding) void this.#killLeftovers().catch(() => {});
   }
 
-  /** The nodes of a dead supervisor end when they see their stdin closed, unless they are stopped. */
+  /** Kills a dead supervisor's nodes, because paused ones cannot notice that stdin has closed. */
   async #killLeftovers(): Promise<void> {
     const survivors: number[] = [];
     const kill = async (node: NodeId, identity: ProcessIdentity): Promise<void> => {
@@ -234,21 +226,21 @@ export class SupervisorClient implements AsyncDisposable {
       kind: 'infrastructure',
       code: 'GONG-E036',
       what: `processes of the local cluster are still alive: pid ${survivors.join(', ')}`,
-      why: `SIGKILL did not end them within ${LAST_RESORT_LIMIT_MS / 1000} s`,
-      fix: 'look at their state with ps; a process in state D waits for a disk',
+      why: `they did not exit within ${LAST_RESORT_LIMIT_MS / 1000} s of SIGKILL`,
+      fix: 'check their state with ps; a process in state D is waiting for disk I/O',
       log: this.#logFile,
     });
   }
 
   #failed(cause: unknown): UserError {
-    const state = this.#exitText ?? (this.#isEnding ? 'is ending' : 'does not answer');
-    const why = this.#isEnding ? 'the cluster has been stopped' : 'nobody asked it to end';
+    const state = this.#exitText ?? (this.#isEnding ? 'is shutting down' : 'is not responding');
+    const why = this.#isEnding ? 'the cluster has been stopped' : 'no shutdown was requested';
     return new UserError({
       kind: 'infrastructure',
       code: 'GONG-E036',
       what: `the supervisor of the local cluster ${state}`,
       why: cause instanceof Error ? cause.message : why,
-      fix: 'run again; if its log ends in an error, that is a bug in Gong',
+      fix: 'run again; an error at the end of the log indicates a bug in Gong',
       log: this.#logFile,
       cause,
     });

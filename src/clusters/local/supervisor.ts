@@ -1,7 +1,6 @@
 /**
- * The supervisor of a local cluster, a process of its own, started by the harness: it runs the link
- * proxies (away from the clients' event loop), is the parent of the nodes, and guards them: when the
- * harness is gone, whatever ended it, it kills every node by pid and ends.
+ * The supervisor process of a local cluster. It runs the link proxies outside the clients' event
+ * loop and is the parent of the nodes. If the harness dies, it kills all nodes and exits.
  */
 import { rm } from 'node:fs/promises';
 import { assertNever } from '../../lib/assert.ts';
@@ -15,17 +14,17 @@ import type {
   ToSupervisor,
 } from './protocol.ts';
 
-/** How long the guardian waits for killed nodes before it leaves them to the kernel. */
+/** The time to wait for killed nodes before exiting anyway. */
 const GONE_LIMIT_MS = 25_000;
 
 const links = new LinkTable();
 const nodes = new NodeProcesses(send);
-/** From the command line, so that it knows of them before anything can go wrong. */
+/** Passed on the command line, so that cleanup works even before the first message. */
 const removeOnExit: readonly string[] = process.argv.slice(2);
 let isEnding = false;
 
 function send(message: FromSupervisor): void {
-  // When the channel is closed the guardian acts on that; the message belongs to nobody.
+  // A send error means that the channel closed, which the `disconnect` handler deals with.
   if (process.connected) process.send?.(message, undefined, undefined, () => {});
 }
 
@@ -75,7 +74,7 @@ async function answer({ id, request }: ToSupervisor): Promise<void> {
     send(message);
     return;
   }
-  // The last word: nothing is left to guard.
+  // All nodes have stopped, so exit after this response.
   isEnding = true;
   process.send?.(message, undefined, undefined, () => process.exit(0));
 }
@@ -90,7 +89,9 @@ function toFailure(error: unknown): Failure {
   };
 }
 
-/** Kills every node and ends; directories go only when nobody is left who might want to read them. */
+/**
+ * Kills all nodes and exits. Directories are removed only if the harness can no longer read them.
+ */
 async function end(options: { harnessIsGone: boolean; exitCode: number }): Promise<void> {
   if (isEnding) return;
   isEnding = true;
@@ -118,12 +119,12 @@ process.on('uncaughtException', (error) => {
   void end({ harnessIsGone: false, exitCode: 70 });
 });
 process.on('message', (message) => {
-  // The other end is Gong's own, of the same version: its messages are what their types say.
+  // The harness is the same version of Gong, so its messages need no validation.
   void answer(message as ToSupervisor);
 });
 if (process.connected) {
   send({ type: 'ready' });
 } else {
-  // The harness died while this file was being loaded, before anyone listened to `disconnect`.
+  // The harness died while this module was loading, before the `disconnect` handler existed.
   void end({ harnessIsGone: true, exitCode: 0 });
 }

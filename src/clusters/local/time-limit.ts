@@ -1,13 +1,11 @@
-/** A wait took longer than it may. */
 export class TimeLimitError extends Error {
   override readonly name = 'TimeLimitError';
 }
 
 /**
- * The promise's outcome, or a rejection when it has none after `limitMs`.
+ * Rejects with a TimeLimitError if the promise does not settle within `limitMs`.
  *
- * @param what - completes the sentence "… within 5 s": `the node did not end`
- * @throws TimeLimitError
+ * @param what - the start of the error message, such as `the node did not exit`
  */
 export async function withTimeLimit<T>(
   promise: Promise<T>,

@@ -3,10 +3,10 @@ import type { Attempted } from '../../raft/client/session-client.ts';
 import type { Connection } from '../http/connection.ts';
 import { isDefinite } from './errors.ts';
 
-/** A key's entry: its text, and the number of its last change. */
+/** A key's value and the Raft index of its last modification. */
 interface Entry {
   readonly value: string | null;
-  /** 0 while there is none, as Consul's compare-and-set has it. */
+  /** 0 for a missing key, as Consul's compare-and-set expects. */
   readonly modifyIndex: number;
   /** Present while a session holds the key's lock. */
   readonly holder?: { readonly session: string; readonly lockIndex: number };
@@ -16,7 +16,7 @@ type Answered =
   | { readonly type: 'answer'; readonly status: number; readonly body: string }
   | { readonly type: 'refused' | 'unknown'; readonly error: string };
 
-/** The result of a transaction: the entries that it returned, or the reason why it was rolled back. */
+/** The entries that a transaction returned, or the reason for its rollback. */
 type Transacted =
   | { readonly type: 'committed'; readonly results: readonly TxnResult[] }
   | { readonly type: 'rolled-back'; readonly error: string }
@@ -31,7 +31,9 @@ interface TxnResponse {
   readonly Errors?: readonly { readonly What?: unknown }[];
 }
 
-/** The HTTP API of one server. No request is repeated. `endMs` is a deadline on `performance.now()`. */
+/**
+ * A client for one server's HTTP API. It never retries. `endMs` is a `performance.now()` deadline.
+ */
 export class Api {
   readonly #connection: Connection;
 
@@ -48,10 +50,10 @@ export class Api {
     const answer = await this.ask({ method: 'GET', path: `${pathOf(key)}${mode}` }, endMs);
     if (answer.type !== 'answer') return answer;
     if (answer.status === 404) return { value: null, modifyIndex: 0 };
-    return entryIn(answer.body) ?? { type: 'unknown', error: 'an answer that holds no entry' };
+    return entryIn(answer.body) ?? { type: 'unknown', error: 'the response contains no key entry' };
   }
 
-  /** Applies all of these key-value operations atomically, or none. */
+  /** Applies the key-value operations atomically. */
   async transact(operations: readonly object[], endMs: number): Promise<Transacted> {
     const body = JSON.stringify(operations.map((KV) => ({ KV })));
     const answer = await this.ask({ method: 'PUT', path: '/v1/txn', body }, endMs);
@@ -66,15 +68,15 @@ export class Api {
 
   async ask(request: HttpRequest, endMs: number): Promise<Answered> {
     const leftNs = (endMs - performance.now()) * 1e6;
-    if (leftNs <= 0) return { type: 'refused', error: 'not sent in time' };
+    if (leftNs <= 0) return { type: 'refused', error: 'timed out before sending' };
     const result = await this.#connection.exchange(request, leftNs);
     if (result.type === 'never-sent') return { type: 'refused', error: result.error };
     if (result.type === 'maybe-sent') return { type: 'unknown', error: result.error };
     const { status, body } = result;
     if (status === 200) return result;
-    // The transaction was rolled back, and the body says why.
+    // The transaction was rolled back, and the body contains the reason.
     if (status === 409 && request.path === '/v1/txn') return result;
-    // Without a text: the key is absent. A proxy that knows no such path has something to say.
+    // An empty 404 means a missing key. A proxy's 404 for an unknown path has a body.
     if (status === 404 && request.method === 'GET' && body === '') return result;
     const error = `${status} ${body.trim().slice(0, 200)}`;
     return { type: isDefinite(body) ? 'refused' : 'unknown', error };
@@ -89,12 +91,12 @@ export function pathOf(key: string): string {
   return `/v1/kv/${encodeURIComponent(key)}`;
 }
 
-/** An answer that cannot be read leaves the outcome open. */
+/** An unparsable response leaves the outcome unknown. */
 export function unexpected(body: string): { readonly type: 'unknown'; readonly error: string } {
-  return { type: 'unknown', error: `an unexpected answer: ${body.slice(0, 200)}` };
+  return { type: 'unknown', error: `unexpected response: ${body.slice(0, 200)}` };
 }
 
-/** Undefined when the body is no JSON. */
+/** Returns undefined for invalid JSON. */
 export function parse(body: string): unknown {
   try {
     return JSON.parse(body);
@@ -107,7 +109,7 @@ function entryIn(body: string): Entry | undefined {
   const entries = parse(body) as readonly Readonly<Record<string, unknown>>[] | undefined;
   const { Value, ModifyIndex: modifyIndex, Session: session, LockIndex } = entries?.[0] ?? {};
   if (typeof modifyIndex !== 'number') return undefined;
-  // An empty text is null there.
+  // Consul returns null for an empty value.
   const value = typeof Value === 'string' ? Buffer.from(Value, 'base64').toString() : '';
   if (typeof session !== 'string' || session === '') return { value, modifyIndex };
   return { value, modifyIndex, holder: { session, lockIndex: Number(LockIndex) } };

@@ -7,7 +7,7 @@ import { makeConsulTarget } from './index.ts';
 const WRITE: Invocation = { f: 'write', key: 'a/b', value: 5 };
 const READ: Invocation = { f: 'read', key: 'k', value: null };
 const CAS: Invocation = { f: 'cas', key: 'k', value: [5, 6] };
-/** Of whatever ends before: generous, a busy machine is no bug. */
+/** A generous timeout for requests that are expected to finish. */
 const IN_TIME = 60 * SECOND;
 
 const entry = (value: unknown): string =>
@@ -32,7 +32,7 @@ async function invoke(
   return await client.invoke(invocation, IN_TIME);
 }
 
-test('a write that nobody answers may have happened, and is not sent again', async () => {
+test('a write without a complete response has an unknown outcome and is not retried', async () => {
   const dropped = await answering((socket) => socket.destroy());
   expect(await invoke(dropped, WRITE)).toMatchObject({ type: 'info' });
   expect(dropped.seen).toHaveLength(1);
@@ -44,13 +44,13 @@ test('a write that nobody answers may have happened, and is not sent again', asy
   expect(torn.seen).toHaveLength(1);
 });
 
-test('a write that was never sent did not happen', async () => {
+test('a write that was never sent fails', async () => {
   const server = await answering();
   await server[Symbol.asyncDispose]();
   expect(await invoke(server, WRITE)).toMatchObject({ type: 'fail' });
 });
 
-test('a connection that is dropped after an answer costs the next request nothing', async () => {
+test('a connection that closes after a response does not affect the next request', async () => {
   const server = await answering(
     (socket) => socket.end(answerText(200, 'true')),
     answerText(200, 'true'),
@@ -68,11 +68,11 @@ test.each([
   ['fail', 'No cluster leader'],
   ['fail', 'rpc error making call: node is not the leader'],
   ['fail', 'rpc error getting client: failed to get conn: connection refused'],
-  // It stands in logs.
+  // The entry is already in Raft logs.
   ['info', 'leadership lost while committing log'],
   ['info', 'rpc error making call: EOF'],
   ['info', 'what nobody has ever heard of'],
-])('%s: a write that is answered with 500 %s', async (type, text) => {
+])('a write completes as %s after the response 500 %s', async (type, text) => {
   const server = await answering(answerText(500, text));
   expect(await invoke(server, WRITE)).toEqual({ type, error: `500 ${text}` });
   expect(server.seen).toHaveLength(1);
@@ -82,13 +82,13 @@ test.each([
   ['default', '/v1/kv/k'],
   ['consistent', '/v1/kv/k?consistent'],
   ['stale', '/v1/kv/k?stale'],
-])('a %s read asks for %s', async (readMode, path) => {
+])('a read in mode %s requests %s', async (readMode, path) => {
   const server = await answering(answerText(200, entry(7)));
   expect(await invoke(server, READ, readMode)).toEqual({ type: 'ok', value: 7 });
   expect(server.seen[0]).toContain(`GET ${path} HTTP`);
 });
 
-test('an absent key is null, and a path that nobody knows is no absent key', async () => {
+test('an empty 404 reads as a missing key, but a 404 with a body has an unknown outcome', async () => {
   expect(await invoke(await answering(answerText(404, '')), READ)).toEqual({
     type: 'ok',
     value: null,
@@ -97,20 +97,20 @@ test('an absent key is null, and a path that nobody knows is no absent key', asy
   expect(await invoke(stranger, READ)).toMatchObject({ type: 'info' });
 });
 
-test('compare-and-set names the last change of the value that it has read', async () => {
+test('compare-and-set sends the modify index of the value that it read', async () => {
   const server = await answering(answerText(200, entry(5)), answerText(200, 'true'));
   expect(await invoke(server, CAS, 'stale')).toEqual({ type: 'ok', value: [5, 6] });
   expect(server.seen[0]).toContain('GET /v1/kv/k?consistent HTTP');
   expect(server.seen[1]).toContain('PUT /v1/kv/k?cas=42 HTTP');
 });
 
-test('compare-and-set that finds another value is an observation, and changes nothing', async () => {
+test('compare-and-set that reads a different value reports a mismatch and sends no write', async () => {
   const server = await answering(answerText(200, entry(1)));
   expect(await invoke(server, CAS)).toEqual({ type: 'ok', value: [5, 6], applied: false });
   expect(server.seen).toHaveLength(1);
 });
 
-test('compare-and-set certainly did nothing until its second request was sent', async () => {
+test('compare-and-set has an unknown outcome only after its write was sent', async () => {
   expect(await invoke(await answering(), CAS)).toMatchObject({ type: 'fail' });
   const overtaken = await answering(answerText(200, entry(5)), answerText(200, 'false'));
   expect(await invoke(overtaken, CAS)).toMatchObject({ type: 'fail' });
@@ -138,17 +138,17 @@ test.each([
 const ACQUIRE: Invocation = { f: 'acquire', key: 'k', value: 1_000 };
 const SESSION = answerText(200, '{"ID":"s"}');
 
-test('an acquire may have happened only once the lock was asked for', async () => {
+test('an acquire has an unknown outcome only after the lock request was sent', async () => {
   const early = await answering((socket) => socket.destroy());
   expect(await invoke(early, ACQUIRE)).toMatchObject({ type: 'fail' });
   const late = await answering(SESSION, (socket) => socket.destroy());
   expect(await invoke(late, ACQUIRE)).toMatchObject({ type: 'info' });
   expect(late.seen).toHaveLength(2);
-  // Gong did not start this server, so the usual minimum holds.
+  // Gong did not start this server, so Consul's default minimum TTL applies.
   expect(late.seen[0]).toContain('"TTL":"10s"');
 });
 
-test('a session belongs to a catalog node that the client registers when it is missing', async () => {
+test("the client registers the sessions' catalog node when it is missing", async () => {
   const server = await answering(
     answerText(500, 'rpc error making call: apply failed: Missing node registration'),
     answerText(200, 'true'),
@@ -170,7 +170,7 @@ test.each([
   expect(server.seen[2]).toContain('/v1/session/destroy/s ');
 });
 
-test('a release checks its token by a consistent read, and may have happened without an answer', async () => {
+test('a release checks its token with a consistent read and is unknown without a response', async () => {
   const held = answerText(200, '[{"ModifyIndex":9,"LockIndex":3,"Session":"s"}]');
   const server = await answering(held, (socket) => socket.destroy());
   const release = { f: 'release', key: 'k', value: 3 };
@@ -185,6 +185,6 @@ test.each([
   ['panic: runtime error: index out of range', true],
   ['[ERROR] agent: http: panic serving 127.0.0.1:4000: nil map', true],
   ['[ERROR] agent.server.raft: failed to heartbeat to: peer=127.0.0.2:8300 error=EOF', false],
-])('the log line %s is fatal: %s', (line, isFatal) => {
+])('whether the Consul log line %s counts as a crash is %s', (line, isFatal) => {
   expect(makeConsulTarget().fatalPatterns?.some((one) => one.test(line))).toBe(isFatal);
 });

@@ -9,14 +9,13 @@ import { Locks } from './locks.ts';
 
 const CONFLICT: Attempted = {
   type: 'refused',
-  error: 'somebody else changed the key after it was read',
+  error: 'another client changed the key after it was read',
 };
 
-/** What a client needs to know about its server. */
 export interface Server {
-  /** Who answers stale reads. Any other request may be handed on to the leader. */
+  /** Returns the name of the server, which serves stale reads. Other requests may be forwarded. */
   readonly nameOf: () => string | undefined;
-  /** The shortest time to live that it accepts for a session. */
+  /** The minimum session TTL that the server accepts. */
   readonly sessionSecondsMin: number;
 }
 
@@ -54,7 +53,7 @@ class Requests {
     this.#nameOf = nameOf;
   }
 
-  /** Undefined for what Consul's keys cannot do. */
+  /** Returns undefined for an operation that Consul's key-value store does not support. */
   attempt(call: Call, endMs: number): Promise<Attempted> | undefined {
     if (call.type === 'read') return call.of === 'value' ? this.#read(call.key, endMs) : undefined;
     const { command } = call;
@@ -74,7 +73,7 @@ class Requests {
     return { type: 'ok', value: read.value, applied: true, served };
   }
 
-  /** A write without a condition. */
+  /** Sends an unconditional write. */
   async #change(request: HttpRequest, endMs: number): Promise<Attempted> {
     const answer = await this.#api.ask(request, endMs);
     if (answer.type !== 'answer') return answer;
@@ -83,8 +82,8 @@ class Requests {
   }
 
   /**
-   * Consul compares the number of the last change, and not the value. So the value is read first, always
-   * `consistent`: what is found there is an observation. Neither request is repeated.
+   * Consul compares modify indexes instead of values, so the value is read first. The read is
+   * always `consistent`, because a mismatch is recorded as an observation. Nothing is retried.
    */
   async #compareAndSet(
     {
@@ -95,8 +94,8 @@ class Requests {
     endMs: number,
   ): Promise<Attempted> {
     const read = await this.#api.entry(key, 'consistent', endMs);
-    // Only a read came to nothing: the key was not to be changed yet.
-    if ('error' in read) return { type: 'refused', error: `not compared: ${read.error}` };
+    // Only the read failed, so the key was certainly not changed.
+    if ('error' in read) return { type: 'refused', error: `read before compare-and-set failed: ${read.error}` };
     if (read.value !== from) return done(false);
     if (to === null)
       return from === null ? done(true) : this.#deleteVersion(key, read.modifyIndex, endMs);
@@ -135,8 +134,8 @@ function notKnown(f: string, model: string): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E404',
-    what: `the consul target cannot ${f} as a ${model}`,
-    why: 'its clients read, write, compare and lock single keys',
-    fix: 'choose a workload of these: gong workloads',
+    what: `the consul target does not support ${f} with the model ${model}`,
+    why: 'its clients support only read, write, compare-and-set and locks on single keys',
+    fix: 'choose a workload with these operations (see gong workloads)',
   });
 }

@@ -1,25 +1,25 @@
 /**
- * Answers after which a request certainly did not and will not happen, each with its reason. After every other
- * one, also one that is not known here, it may have happened. Sources: `agent/consul/rpc.go` of Consul 1.8 and
- * `raft.go` of hashicorp/raft.
+ * Errors that prove that a request did not and will not take effect, each with its reason. After
+ * any other error, including unknown ones, it may have. Sources: `agent/consul/rpc.go` of Consul
+ * 1.8 and `raft.go` of hashicorp/raft.
  *
- * Some that sound definite are not:
- * - "leadership lost while committing log": the entry is in logs, and the next leader may commit it.
- * - "rpc error making call: EOF", "… connection reset by peer", "… i/o deadline reached": the leader may have
- *   taken the request before the connection broke.
+ * These errors sound definite but are not:
+ * - "leadership lost while committing log": the entry is in logs; the next leader may commit it.
+ * - "rpc error making call: EOF", "… connection reset by peer", "… i/o deadline reached": the
+ *   leader may have received the request before the connection broke.
  */
 const DEFINITE: ReadonlyMap<string, string> = new Map([
-  ['No cluster leader', 'the request was handed to nobody'],
-  ['Raft leader not found in server lookup mapping', 'the request was handed to nobody'],
-  ['node is not the leader', 'raft refused it before it stood in any log'],
+  ['No cluster leader', 'the request was not forwarded to any server'],
+  ['Raft leader not found in server lookup mapping', 'the request was not forwarded to any server'],
+  ['node is not the leader', 'Raft rejected the request before appending it to any log'],
 ]);
 
-/** What a server puts before the words of the leader that it asked. */
+/** The prefix that a server adds to an error from the leader. */
 const FORWARDED = 'rpc error making call: ';
-/** A server found no connection to the leader: it had nothing to send the request on. */
+/** The server had no connection to the leader, so it could not forward the request. */
 const NOT_FORWARDED = 'rpc error getting client: ';
 
-/** True when the request that was answered with this text certainly did not happen. */
+/** Returns whether this error proves that the request did not take effect. */
 export function isDefinite(text: string): boolean {
   const own = text.trim();
   if (own.startsWith(NOT_FORWARDED)) return true;

@@ -10,7 +10,7 @@ import { consulSettings } from './settings.ts';
 
 const KEEPER = fileURLToPath(new URL('./keeper.ts', import.meta.url));
 
-/** Consul's key-value store, spoken to through its HTTP API. */
+/** Creates the target for Consul's key-value store, which uses the HTTP API. */
 export function makeConsulTarget(): Target & LaunchableTarget {
   const prober = new Prober();
   let hasGrpcTls: boolean | undefined;
@@ -38,7 +38,7 @@ export function makeConsulTarget(): Target & LaunchableTarget {
       },
     },
     resolveSettings: consulSettings.resolve,
-    // A follower waits for one to two seconds, and asks for votes for as long at most.
+    // A follower times out after 1 to 2 s, and an election takes at most as long again.
     electionTimeoutNsMax: (settings) => 4 * SECOND * consulSettings.parse(settings).raftMultiplier,
     probe: (url, timeoutNs) => prober.probe(url, timeoutNs),
     connect: (url, options) =>
@@ -46,17 +46,17 @@ export function makeConsulTarget(): Target & LaunchableTarget {
   };
 }
 
-/** Go's own last words, and a panic in a request handler, which the process survives. */
+/** Matches Go crashes, and panics in request handlers, which the process survives. */
 const FATAL_PATTERNS = [/^(panic|fatal error): /, /\bhttp: panic serving /];
 
 const MODELS = ['register', 'cas-register', 'lease-lock'];
 
-/** As Consul documents its consistency modes. */
+/** Returns the guarantee that Consul's documentation gives for a consistency mode. */
 function promises(readMode: string): ConsistencyPromise {
   if (readMode === 'consistent') return { consistency: 'linearizable', models: MODELS };
   const needsOldLeader = readMode === 'default';
   const note = needsOldLeader
-    ? 'a leader that was just replaced answers reads until its lease has run out'
-    : 'a server answers reads from what it has, without asking the others';
+    ? 'a deposed leader serves reads until its lease expires'
+    : 'any server serves reads from its local state, without contacting the others';
   return { consistency: 'weaker', models: MODELS, allows: ['stale-read'], note, needsOldLeader };
 }

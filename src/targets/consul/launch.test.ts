@@ -25,7 +25,7 @@ const launch = (request: LaunchRequest) =>
     keeper: ['node', 'keeper.ts'],
   });
 
-test('without links nodes have different addresses, and dial each other', () => {
+test("with direct links, Consul nodes join each other's gossip addresses", () => {
   const { command, args } = launch(REQUEST);
   const other = launch({
     ...REQUEST,
@@ -42,7 +42,7 @@ test('without links nodes have different addresses, and dial each other', () => 
   expect(other.args).toContain(`-retry-join=${gossip(args)}`);
 });
 
-test('with links a relay knows each node by the address that it listens on', () => {
+test('with link proxies, the relay identifies each Consul node by its listen address', () => {
   const common = {
     proxy: 'socks5://n1:gong@127.0.0.1:7110',
     hosts: { n1: '192.0.2.1', n2: '192.0.2.2' },
@@ -68,7 +68,7 @@ test('with links a relay knows each node by the address that it listens on', () 
   });
 });
 
-test('a setting that consul does not have is refused, and so is a value out of bounds', () => {
+test('an unknown Consul setting or an out-of-range value is rejected', () => {
   for (const settings of [{ 'consul.raft': '1' }, { 'consul.raftMultiplier': '0' }]) {
     expect(() => launch({ ...REQUEST, settings })).toThrow(
       expect.objectContaining({ code: 'GONG-E403' }) as Error,
@@ -83,7 +83,7 @@ test.each([
   ['Consul v1.14.0', true],
   ['Consul v1.21.5', true],
   ['Consul v2.0.0', true],
-])('with %s in PATH, the port grpc_tls is turned off: %s', (output, isTurnedOff) => {
+])('with %s in PATH, whether the grpc_tls port is disabled is %s', (output, isTurnedOff) => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'gong-consul-'));
   const script = `#!/bin/sh\n[ "$1" = version ] && echo '${output}'\n`;
   writeFileSync(join(folder.path, 'consul'), script, { mode: 0o755 });

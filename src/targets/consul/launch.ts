@@ -9,27 +9,25 @@ import { consulSettings } from './settings.ts';
 
 const VERSION_TIMEOUT_MS = 30_000;
 
-/** What `keeper.ts` is told. */
+/** The argument of `wrapper.ts`. */
 export interface KeptConsul extends KeptProgram {
   readonly relay: RelayPlan;
 }
 
 export interface ConsulNodeParts {
   readonly program: FoundProgram;
-  /** True from Consul 1.14 on: see `hasGrpcTlsPort`. */
+  /** True for Consul 1.14 and later (see `hasGrpcTlsPort`). */
   readonly hasGrpcTls?: boolean;
-  /** The command for `keeper.ts`. */
+  /** The command that runs `wrapper.ts`. */
   readonly keeper: readonly [command: string, program: string];
 }
 
 /**
- * The command of one node.
+ * Returns a node's command. Consul connects from its listen address, which lets a relay identify
+ * the link. Links carry Raft traffic and forwarded requests. Gossip carries only membership and is
+ * never cut.
  *
- * Consul dials from the address that it listens on, so a relay can tell its links apart: see `addressesOf`.
- *
- * Links carry consensus and forwarded requests. Gossip is not cut: it says who is there, and carries no data.
- *
- * @throws UserError those of the settings
+ * @throws UserError for invalid settings
  */
 export function consulNode(
   request: LaunchRequest,
@@ -41,7 +39,7 @@ export function consulNode(
   // Older versions reject the unknown key.
   const versionArgs = hasGrpcTls ? ['-hcl=ports { grpc_tls = -1 }'] : [];
   if (addresses === undefined) {
-    // Nothing lies between the nodes, and each has a port of its own.
+    // With direct links there is no relay, and each node has its own port.
     const own = directAddress(peerPort);
     const others = peers.map(({ port }) => gossipAt(directAddress(port)));
     const args = argsOf(request, { listens: own.host, announced: own, others });
@@ -60,7 +58,7 @@ export function consulNode(
   return { command: keeper[0], args: [keeper[1], JSON.stringify(kept)], env: {} };
 }
 
-/** In a container a node has an address of its own, and the cluster cuts its packets. */
+/** In a container each node has its own address, and the cluster filters its packets. */
 export function consulInContainer(request: LaunchRequest): LaunchSpec {
   const { host, peerPort: port, peers } = request;
   const addresses = { listens: host, announced: { host, port }, others: peers.map(gossipAt) };
@@ -68,8 +66,8 @@ export function consulInContainer(request: LaunchRequest): LaunchSpec {
 }
 
 /**
- * Since 1.14 a server also listens on `grpc_tls`, by default port 8503, and exits if that port is taken
- * (`agent/config/builder.go`). A program that does not report its version counts as a recent one.
+ * Since 1.14 a server also listens on `grpc_tls` (default 8503) and exits if that port is taken
+ * (`agent/config/builder.go`). A binary that reports no version counts as recent.
  */
 export function hasGrpcTlsPort({ file, env }: FoundProgram): boolean {
   const options = { env: { ...process.env, ...env }, timeout: VERSION_TIMEOUT_MS };
@@ -78,7 +76,9 @@ export function hasGrpcTlsPort({ file, env }: FoundProgram): boolean {
   return major === undefined || Number(major) > 1 || (major === '1' && Number(minor) >= 14);
 }
 
-/** Every node has an address of its own. The port below a server's port is still in the range of `--base-port`. */
+/**
+ * Each node has its own address, and the port below its server port is in the `--base-port` range.
+ */
 function gossipPort(serverPort: number): number {
   return serverPort - 1;
 }
@@ -90,7 +90,7 @@ function gossipAt({ host, port }: Place): string {
 interface Addresses {
   readonly listens: string;
   readonly announced: Place;
-  /** Where the others gossip. */
+  /** The gossip addresses of the other nodes. */
   readonly others: readonly string[];
 }
 
@@ -120,13 +120,13 @@ function argsOf(
     '-retry-interval=1s',
     ...others.map((other) => `-retry-join=${other}`),
     `-hcl=performance { raft_multiplier = ${raftMultiplier} }`,
-    // A server that was killed comes back, and is a member all the time.
+    // A killed server is restarted later and must remain a member.
     '-hcl=autopilot { cleanup_dead_servers = false }',
     // All clients connect from one address. The default limit is 200 connections; 0 means no limit.
     '-hcl=limits { http_max_conns_per_client = 0 }',
-    // Locks expire within a short run.
+    // Let locks expire within a short run.
     `-hcl=session_ttl_min = "${SESSION_SECONDS_MIN.launched}s"`,
-    // It asks nobody outside of this machine for news.
+    // Do not contact HashiCorp's update service.
     '-hcl=disable_update_check = true',
   ];
 }

@@ -6,7 +6,7 @@ import { type Api, done, parse, pathOf, unexpected } from './api.ts';
 type Command = Extract<Call, { type: 'command' }>['command'];
 type LockCommand = Extract<Command, { type: 'acquire' | 'renew' | 'release' }>;
 
-/** Consul refuses sessions with a shorter time to live, unless `session_ttl_min` is set. */
+/** Consul rejects sessions with a shorter TTL, unless `session_ttl_min` is set. */
 export const SESSION_SECONDS_MIN = { usual: 10, launched: 1 } as const;
 
 /**
@@ -17,14 +17,14 @@ export const SESSION_SECONDS_MIN = { usual: 10, launched: 1 } as const;
 const SESSION_NODE = { Node: 'gong-sessions', Address: '127.0.0.1' };
 
 /**
- * Consul's locks. Each acquire has a session of its own. The fencing token is the key's `LockIndex`,
- * which grows whenever another session gets the lock.
+ * Implements locks with one session per acquire. The fencing token is the key's `LockIndex`, which
+ * increases whenever another session gets the lock.
  */
 export class Locks {
   readonly #api: Api;
   readonly #secondsMin: number;
 
-  /** @param secondsMin - the shortest time to live that the servers accept */
+  /** @param secondsMin - the minimum session TTL that the servers accept */
   constructor(api: Api, secondsMin: number) {
     this.#api = api;
     this.#secondsMin = secondsMin;
@@ -33,10 +33,10 @@ export class Locks {
   async attempt(command: LockCommand, endMs: number): Promise<Attempted> {
     const { key } = command;
     if (command.type === 'acquire') return this.#acquire(key, command.ttlMs, endMs);
-    // Any client may present a token, so the key has to say which session it belongs to.
+    // Any client may present a token, so read the key to find the token's session.
     const entry = await this.#api.entry(key, 'consistent', endMs);
     // Only a read was sent.
-    if ('error' in entry) return { type: 'refused', error: `token not checked: ${entry.error}` };
+    if ('error' in entry) return { type: 'refused', error: `could not check the token: ${entry.error}` };
     if (entry.holder?.lockIndex !== command.token) return done(false);
     const { session } = entry.holder;
     if (command.type === 'renew') return this.#renew(session, command.ttlMs, endMs);
@@ -45,11 +45,11 @@ export class Locks {
 
   async #acquire(key: string, ttlMs: number, endMs: number): Promise<Attempted> {
     const created = await this.#createSession(ttlMs, endMs);
-    // The session may exist, but nobody asked for the lock.
+    // The session may exist, but the lock was never requested.
     if (created.type !== 'answer')
-      return { type: 'refused', error: `no session: ${created.error}` };
+      return { type: 'refused', error: `could not create a session: ${created.error}` };
     const session = (parse(created.body) as { readonly ID?: unknown } | undefined)?.ID;
-    if (typeof session !== 'string') return { type: 'refused', error: 'no session in the answer' };
+    if (typeof session !== 'string') return { type: 'refused', error: 'the response contains no session id' };
 
     // Unlike `?acquire`, a transaction returns the token in the same step.
     const result = await this.#api.transact([{ Verb: 'lock', Key: key, Session: session }], endMs);
@@ -60,21 +60,21 @@ export class Locks {
     }
     if (result.type !== 'rolled-back') return result;
     await this.#destroy(session, endMs);
-    // Other reasons, such as an expired session, say nothing about the lock.
+    // Other errors, such as an expired session, reveal nothing about the lock.
     const { error } = result;
     return error.endsWith('lock is already held') ? done(false) : { type: 'refused', error };
   }
 
-  /** Registers the node of the sessions if the catalog does not have it yet. */
+  /** Creates a session, registering `SESSION_NODE` in the catalog first if it is missing. */
   async #createSession(ttlMs: number, endMs: number): ReturnType<Api['ask']> {
     const seconds = Math.max(this.#secondsMin, Math.ceil(ttlMs / 1000));
     const session = {
       Name: 'gong',
       Node: SESSION_NODE.Node,
-      // The default is the check `serfHealth`, which only the node of an agent has.
+      // The default check is `serfHealth`, which only an agent's node has.
       Checks: [],
       NodeChecks: [],
-      // During a delay Consul refuses a lock that is free.
+      // During a lock delay, Consul would reject a lock that is free.
       LockDelay: '0s',
       ...(ttlMs >= EXPIRY_MS_MAX ? {} : { TTL: `${seconds}s` }),
     };
@@ -92,7 +92,7 @@ export class Locks {
     const ttl = (parse(answer.body) as readonly { readonly TTL?: unknown }[] | undefined)?.[0]?.TTL;
     if (typeof ttl !== 'string') return unexpected(answer.body);
     if ((ttl === '') === ttlMs >= EXPIRY_MS_MAX) return done(true);
-    // The lock is as it was before.
+    // The lock is unchanged.
     return { type: 'refused', error: 'a renewal cannot change whether a session expires' };
   }
 
@@ -105,7 +105,7 @@ export class Locks {
     return done(isReleased);
   }
 
-  /** Removes a session that holds nothing. The outcome makes no difference to any lock. */
+  /** Removes a session that holds no lock, so the outcome does not matter. */
   async #destroy(session: string, endMs: number): Promise<void> {
     await this.#put(`/v1/session/destroy/${encodeURIComponent(session)}`, endMs);
   }

@@ -13,14 +13,14 @@ import { present } from '../../dev/testing/present.ts';
 import { Connection } from '../http/connection.ts';
 import { makeConsulTarget } from './index.ts';
 
-// Generous: a busy machine is no bug.
+// The timeouts allow for a busy machine.
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 const WAIT = { timeout: 60_000, interval: 100 };
 
 const NODES = ['n1', 'n2', 'n3'].map(nodeId);
 const target = makeConsulTarget();
 
-describe.runIf(await present('consul'))('three servers of Consul', () => {
+describe.runIf(await present('consul'))('a Consul cluster of three servers', () => {
   const directory = mkdtempSync(join(tmpdir(), 'gong-consul-'));
   const closing = new AsyncDisposableStack();
   let cluster: Cluster;
@@ -64,10 +64,10 @@ describe.runIf(await present('consul'))('three servers of Consul', () => {
       NODES.map((node) => target.probe(cluster.url(node), 5 * SECOND)),
     );
     const at = statuses.findIndex((one) => one && 'role' in one && one.role === 'leader');
-    return defined(NODES[at], 'somebody leads');
+    return defined(NODES[at], 'a server is the leader');
   }
 
-  test('a key is written, compared and deleted, through any server', async () => {
+  test('a key can be written, compared and deleted through any server', async () => {
     const [n1, n2, n3] = NODES as [NodeId, NodeId, NodeId];
     expect(await ask(n1, 'write', null)).toMatchObject({ type: 'ok' });
     expect(await ask(n2, 'read')).toMatchObject({ type: 'ok', value: null });
@@ -85,7 +85,7 @@ describe.runIf(await present('consul'))('three servers of Consul', () => {
     return await client.invoke({ f, key, value }, 30 * SECOND);
   }
 
-  test('a lock has one holder, its tokens grow, and it ends with its session', async () => {
+  test('a lock has one holder and increasing tokens, and is released when its session expires', async () => {
     expect(await lock(0, 'acquire', null)).toEqual({ type: 'ok', value: 1 });
     expect(await lock(1, 'acquire', null)).toMatchObject({ applied: false });
     expect(await lock(2, 'renew', [1, null])).toEqual({ type: 'ok', value: [1, null] });
@@ -109,7 +109,7 @@ describe.runIf(await present('consul'))('three servers of Consul', () => {
       key += 'k';
       expect(await lock(0, 'acquire', null, key)).toEqual({ type: 'ok', value: 1 });
     }, WAIT);
-    // The leader does the same when a server leaves, or when autopilot removes it.
+    // The leader also deregisters a server when it leaves or when autopilot removes it.
     await using connection = new Connection(cluster.url(nodeId('n1')));
     const body = '{"Node":"n1"}';
     await vi.waitFor(async () => {
@@ -146,10 +146,10 @@ describe.runIf(await present('consul'))('three servers of Consul', () => {
     });
   });
 
-  test('a leader behind a cut is replaced, and serves what it has to stale reads alone', async () => {
+  test('a partitioned leader is replaced and serves only stale reads', async () => {
     const cutOff = await vi.waitFor(leader, WAIT);
     expect(await ask(cutOff, 'write', 1)).toMatchObject({ type: 'ok' });
-    const links = defined(cluster.links, 'links go through proxies');
+    const links = defined(cluster.links, 'the cluster has link proxies');
     const others = NODES.filter((node) => node !== cutOff);
     const both = others.flatMap((other) => [
       { from: cutOff, to: other },
@@ -157,7 +157,7 @@ describe.runIf(await present('consul'))('three servers of Consul', () => {
     ]);
     {
       await using _cut = await links.cut(both);
-      const other = defined(others[0], 'there are three');
+      const other = defined(others[0], 'the cluster has three nodes');
       await vi.waitFor(
         async () => expect(await ask(other, 'write', 2)).toMatchObject({ type: 'ok' }),
         WAIT,

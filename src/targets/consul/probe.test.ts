@@ -5,7 +5,7 @@ import { Prober } from './probe.ts';
 
 const PORT = '8300';
 
-test('a leader whose /v1/agent/self gives no response is known by /v1/status/leader', async () => {
+test('the probe falls back to /v1/status/leader when /v1/agent/self does not respond', async () => {
   const cluster = { leader: 'n1', term: 2, blocked: '' };
   const start = (name: string) =>
     startRudeServer((socket) =>

@@ -8,7 +8,7 @@ const ROLES: Readonly<Record<string, Role>> = {
   Candidate: 'candidate',
 };
 
-/** The parts of `/v1/agent/self` that are read here. Another kind of server may omit any of them. */
+/** The fields of `/v1/agent/self` that the probe reads. Other servers may omit any of them. */
 interface AgentSelf {
   readonly Config?: { readonly NodeName?: string; readonly Version?: string };
   readonly Member?: { readonly Addr?: string; readonly Tags?: { readonly port?: string } };
@@ -19,14 +19,12 @@ interface AgentSelf {
 }
 
 /**
- * Probes the servers of one cluster. Both routes report a server's local state.
- *
- * Only `/v1/agent/self` reports the term, but that route can block for the length of a partition while the
- * server serves clients. `/v1/status/leader` does not block. When only the second route responds, the term is
- * the last one in which any server reported the same leader.
+ * Probes the local state of Consul servers. Only `/v1/agent/self` reports the term, but it can
+ * block throughout a partition while the server still serves clients. `/v1/status/leader` does not
+ * block; if only it responds, the term is the last one in which any server reported that leader.
  */
 export class Prober {
-  /** Node names by URL, and by the address that other nodes know. */
+  /** Node names by URL and by advertised address. */
   readonly #names = new Map<string, string>();
   /** The last term in which each node was reported as the leader. */
   readonly #terms = new Map<string, number>();
@@ -73,7 +71,7 @@ export class Prober {
   }
 }
 
-/** Undefined unless the server responds with status 200 and JSON. */
+/** Returns undefined unless the server responds with status 200 and JSON. */
 async function getJson(connection: Connection, path: string, timeoutNs: number): Promise<unknown> {
   const result = await connection.exchange({ method: 'GET', path }, timeoutNs);
   return result.type === 'answer' && result.status === 200 ? parse(result.body) : undefined;

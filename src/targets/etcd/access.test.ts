@@ -15,7 +15,7 @@ import { Gateway } from './gateway.ts';
 import { makeEtcdTarget } from './index.ts';
 import { parseTunables } from './settings.ts';
 
-// Generous: a busy machine is no bug.
+// The timeout allows for a busy machine.
 vi.setConfig({ testTimeout: 120_000 });
 
 const WAIT = { timeout: 60_000, interval: 100 };
@@ -27,7 +27,7 @@ function place(): string {
   return directory;
 }
 
-/** One real member that runs already, as far as Gong knows. */
+/** Starts one real etcd member, which Gong treats as an existing cluster. */
 async function startEtcd(scheme: 'http' | 'https', flags: readonly string[] = []) {
   const [url, peerUrl] = [await freePort(), await freePort()].map(
     (port, i) => `${i === 0 ? scheme : 'http'}://127.0.0.1:${port}`,
@@ -56,7 +56,7 @@ async function startEtcd(scheme: 'http' | 'https', flags: readonly string[] = []
   return { url, restart };
 }
 
-/** Makes users, and has the cluster ask for them from then on. */
+/** Creates users and enables authentication. */
 async function secure(url: string, access: Access = openAccess()): Promise<void> {
   await using gateway = new Gateway(url, access);
   const ask = async (what: string, body: object): Promise<void> => {
@@ -82,20 +82,20 @@ const refusal = (why: string) =>
     why: expect.stringContaining(why) as unknown,
   }) as Error;
 
-describe.runIf(await present('etcd'))('a cluster that does not let everybody in', () => {
-  test('one with users says at once whom it misses, and serves those it knows', async () => {
+describe.runIf(await present('etcd'))('an etcd cluster with authentication', () => {
+  test('a cluster with users serves valid credentials, and the probe explains each rejection', async () => {
     const { url, restart } = await startEtcd('http');
     await secure(url);
     const probe = (settings: Readonly<Record<string, string>>) =>
       targetWith(settings).probe(url, 20 * SECOND);
-    await expect(probe({})).rejects.toThrow(refusal('asks for a user'));
+    await expect(probe({})).rejects.toThrow(refusal('requires a user'));
     const passwordFile = path.join(place(), 'password');
     const as = (name: string, password = PASSWORD) => {
       writeFileSync(passwordFile, `${password}\n`);
       return { 'etcd.user': name, 'etcd.passwordFile': passwordFile };
     };
-    await expect(probe(as('root', 'wrong'))).rejects.toThrow(refusal('does not know this user'));
-    await expect(probe(as('guest'))).rejects.toThrow(refusal('may not do what Gong does'));
+    await expect(probe(as('root', 'wrong'))).rejects.toThrow(refusal('password is wrong'));
+    await expect(probe(as('guest'))).rejects.toThrow(refusal('permission'));
 
     const target = targetWith(as('root'));
     expect(await target.probe(url, 20 * SECOND)).toMatchObject({ role: 'leader' });
@@ -104,14 +104,14 @@ describe.runIf(await present('etcd'))('a cluster that does not let everybody in'
     const ask = (f: string, value: Json) => client.invoke({ f, key: 'k', value }, 20 * SECOND);
     expect(await ask('append', 1)).toMatchObject({ type: 'ok' });
     expect(await ask('watch', null)).toMatchObject({ type: 'ok', value: [1] });
-    // A member that starts anew may have forgotten who has logged in.
+    // A restarted member may have forgotten its auth tokens.
     await restart();
     await vi.waitFor(async () => {
       expect(await ask('watch', null)).toMatchObject({ type: 'ok', value: [1] });
     }, WAIT);
   });
 
-  test('one that asks for certificates says at once what it misses, and serves who has one', async () => {
+  test('a cluster with client TLS serves a valid certificate, and the probe explains each rejection', async () => {
     const { url } = await startEtcd('https', [
       '--client-cert-auth',
       `--cert-file=${certificateFile('n1.pem')}`,
@@ -138,17 +138,17 @@ describe.runIf(await present('etcd'))('a cluster that does not let everybody in'
 
     const probe = (settings: Readonly<Record<string, string>>) =>
       targetWith(settings).probe(url, 20 * SECOND);
-    await expect(probe({})).rejects.toThrow(refusal('its own certificate is not to be trusted'));
-    await expect(probe(cacert)).rejects.toThrow(refusal('asks for a certificate'));
-    // Its gateway would take the certificate's name for the user's.
+    await expect(probe({})).rejects.toThrow(refusal('is not trusted'));
+    await expect(probe(cacert)).rejects.toThrow(refusal('requires a client certificate'));
+    // The gateway would use the certificate's common name as the user name.
     vi.stubEnv('ETCDCTL_PASSWORD', PASSWORD);
     onTestFinished(() => void vi.unstubAllEnvs());
     await secure(url, readAccess(parseTunables(own)));
     const both = probe({ ...own, 'etcd.user': 'root' });
-    await expect(both).rejects.toThrow(refusal('refuses certificates with a common name'));
+    await expect(both).rejects.toThrow(refusal('common name'));
   });
 
-  test('the password stands nowhere in the run directory', async () => {
+  test('the etcd password appears neither in the output nor in the run directory', async () => {
     const { url } = await startEtcd('http');
     await secure(url);
     const directory = place();
@@ -188,7 +188,7 @@ test.each([
   [{ 'etcd.cacert': '/nonexistent' }, 'GONG-E229'],
   [{ 'etcd.cert': certificateFile('n1.pem'), 'etcd.key': certificateFile('n2.key') }, 'GONG-E229'],
 ])(
-  'settings that do not let Gong in are refused before a run begins, and no password is repeated (%#)',
+  'invalid credential settings are rejected before the run, without showing the password (%#)',
   (settings, code) => {
     vi.stubEnv('ETCDCTL_PASSWORD', undefined);
     onTestFinished(() => void vi.unstubAllEnvs());

@@ -3,21 +3,21 @@ import tls from 'node:tls';
 import { UserError } from '../../lib/user-error.ts';
 import type { EtcdTunables } from './settings.ts';
 
-/** Where a password is, that no setting may hold: settings stand in the run directory. The name is etcdctl's. */
+/** etcdctl's variable for the password. Settings cannot hold it, as they are saved with the run. */
 const PASSWORD_VARIABLE = 'ETCDCTL_PASSWORD';
 
 export interface User {
   readonly name: string;
-  /** Goes to etcd, and nowhere else. */
+  /** Sent only to etcd, and never logged or stored. */
   readonly password: string;
 }
 
-/** How a cluster that runs already lets its clients in. */
+/** The credentials for an existing etcd cluster. */
 export interface Access {
-  /** Whom to trust, and the client's own certificate. */
+  /** The trusted CA and the client certificate. */
   readonly tls: tls.SecureContext | undefined;
   readonly user: User | undefined;
-  /** What each node, by its URL, gave for the password. An empty one: it asks nobody who they are. */
+  /** The auth token from each node, by URL. It is empty if the node has authentication disabled. */
   readonly tokens: Map<string, string>;
 }
 
@@ -25,12 +25,12 @@ export function openAccess(): Access {
   return { tls: undefined, user: undefined, tokens: new Map() };
 }
 
-/** @throws UserError (`usage`, GONG-E229) for a file or a password that is missing or of no use */
+/** @throws UserError (`usage`, GONG-E229) for a missing or invalid file or password */
 export function readAccess(tunables: EtcdTunables): Access {
   return { tls: readTls(tunables), user: readUser(tunables), tokens: new Map() };
 }
 
-/** What a request says of who sends it, with the token that the last one got. */
+/** Returns the `Authorization` header with the node's most recent token, if there is one. */
 export function headersOf({ tokens }: Access, url: string): Readonly<Record<string, string>> {
   const token = tokens.get(url) ?? '';
   return token === '' ? {} : { Authorization: token };
@@ -39,7 +39,7 @@ export function headersOf({ tokens }: Access, url: string): Readonly<Record<stri
 function readUser({ user: name, passwordFile }: EtcdTunables): User | undefined {
   if (name === '') {
     if (passwordFile === '') return undefined;
-    throw refused('etcd.passwordFile needs etcd.user', 'a password is that of a user', NAME_BOTH);
+    throw refused('etcd.passwordFile requires etcd.user', 'a password needs a user name', NAME_BOTH);
   }
   const password =
     passwordFile === ''
@@ -50,20 +50,18 @@ function readUser({ user: name, passwordFile }: EtcdTunables): User | undefined 
   if (password !== '') return { name, password };
   const where =
     passwordFile === '' ? `${PASSWORD_VARIABLE} is not set` : `${passwordFile} is empty`;
-  throw refused(`there is no password for etcd.user=${name}`, where, NAME_BOTH);
+  throw refused(`no password was given for etcd.user=${name}`, where, NAME_BOTH);
 }
 
 const NAME_BOTH =
-  `pass --set etcd.user=NAME, with the password in the environment variable ${PASSWORD_VARIABLE} or in a file ` +
-  'that --set etcd.passwordFile=FILE names';
+  'pass --set etcd.user=NAME, with the password in the environment variable ' + `${PASSWORD_VARIABLE} or in --set etcd.passwordFile=FILE`;
 
 function readTls({ cert, key, cacert }: EtcdTunables): tls.SecureContext | undefined {
   if (cert === '' && key === '' && cacert === '') return undefined;
   const fix =
-    'name PEM files: --set etcd.cert=FILE --set etcd.key=FILE for the client, ' +
-    '--set etcd.cacert=FILE for the authority that signed those of the nodes';
+    'pass PEM files: --set etcd.cert=FILE --set etcd.key=FILE for the client, and --set ' + 'etcd.cacert=FILE for the CA of the nodes';
   if ((cert === '') !== (key === '')) {
-    throw refused('etcd.cert and etcd.key go together', 'one of them is missing', fix);
+    throw refused('etcd.cert and etcd.key must be set together', 'one of them is missing', fix);
   }
   const own = cert === '' ? {} : { cert: read('etcd.cert', cert), key: read('etcd.key', key) };
   const trusted = cacert === '' ? {} : { ca: read('etcd.cacert', cacert) };
@@ -71,7 +69,7 @@ function readTls({ cert, key, cacert }: EtcdTunables): tls.SecureContext | undef
     return tls.createSecureContext({ ...own, ...trusted });
   } catch (cause) {
     const why = cause instanceof Error ? cause.message : String(cause);
-    throw refused('etcd.cert, etcd.key and etcd.cacert make no identity', why, fix);
+    throw refused('etcd.cert, etcd.key and etcd.cacert are not a valid TLS configuration', why, fix);
   }
 }
 
@@ -80,7 +78,7 @@ function read(setting: string, file: string): Buffer {
     return readFileSync(file);
   } catch (cause) {
     const why = cause instanceof Error ? cause.message : String(cause);
-    throw refused(`${setting}=${file} cannot be read`, why, 'name a file that you may read');
+    throw refused(`cannot read ${setting}=${file}`, why, 'pass the path of a readable file');
   }
 }
 
@@ -88,12 +86,7 @@ function refused(what: string, why: string, fix: string): UserError {
   return new UserError({ kind: 'usage', code: 'GONG-E229', what, why, fix });
 }
 
-/**
- * Why a node lets nobody in who comes like this, and what would help. Undefined where it is something else
- * that failed.
- *
- * @param error - of a request to it
- */
+/** Converts a request's authentication or TLS error to a UserError. Otherwise returns undefined. */
 export function whyShutOut(
   url: string,
   error: string,
@@ -101,39 +94,38 @@ export function whyShutOut(
 ): UserError | undefined {
   const found = REASONS.find(({ says }) => says.test(error));
   if (found === undefined) return undefined;
-  const who = user === undefined ? 'a client without a name' : `etcd.user=${user.name}`;
-  const what = `${url} does not let ${tls === undefined ? who : `${who}, with this certificate,`} in`;
+  const who = user === undefined ? 'an anonymous client' : `etcd.user=${user.name}`;
+  const what = `${url} denied access to ${tls === undefined ? who : `${who} with this TLS configuration`}`;
   return refused(what, `${found.why}: ${error.trim()}`, found.fix);
 }
 
-/** The words of etcd, of Go's TLS and of Node's. */
+/** Patterns for the error messages of etcd, Go's TLS library and Node's TLS library. */
 const REASONS: readonly { readonly says: RegExp; readonly why: string; readonly fix: string }[] = [
-  { says: /user name is empty/, why: 'it asks for a user and a password', fix: NAME_BOTH },
+  { says: /user name is empty/, why: 'the cluster requires a user and password', fix: NAME_BOTH },
   {
     says: /authentication failed|user name not found/,
-    why: 'it does not know this user with this password',
-    fix: `correct etcd.user, and what ${PASSWORD_VARIABLE} or etcd.passwordFile holds`,
+    why: 'the user name or password is wrong',
+    fix: `correct etcd.user, or the password in ${PASSWORD_VARIABLE} or etcd.passwordFile`,
   },
   {
     says: /permission denied/,
-    why: 'the user may not do what Gong does',
+    why: 'the user lacks a required permission',
     fix:
-      'grant it reading and writing of all keys that begin with gong-; some releases, such as 3.5.28 and ' +
-      '3.6.0, tell the state of a node only to users with the role root',
+      'grant read and write access to the key prefix gong-; some releases, such as 3.5.28 and ' + '3.6.0, report node status only to the role root',
   },
   {
     says: /CommonName of client/,
-    why: 'where etcd has users, its JSON gateway refuses certificates with a common name',
-    fix: 'name a certificate without one after etcd.cert; the user is that of etcd.user',
+    why: "with authentication enabled, etcd's JSON gateway rejects certificates with a common name",
+    fix: 'set etcd.cert to a certificate without a common name; etcd.user identifies the user',
   },
   {
     says: /alert (bad certificate|certificate required|unknown ca|handshake failure)/,
-    why: 'it asks for a certificate that an authority of its own has signed',
-    fix: 'name it: --set etcd.cert=FILE --set etcd.key=FILE',
+    why: 'the node requires a client certificate from a CA that it trusts',
+    fix: 'pass the certificate: --set etcd.cert=FILE --set etcd.key=FILE',
   },
   {
     says: /certificate/,
-    why: 'its own certificate is not to be trusted',
-    fix: 'name the authority that signed it: --set etcd.cacert=FILE; its names must be those of the URL',
+    why: "the node's certificate is not trusted",
+    fix: 'pass its CA: --set etcd.cacert=FILE; the certificate must also match the host in the URL',
   },
 ];

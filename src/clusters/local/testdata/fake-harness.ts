@@ -1,7 +1,6 @@
 /**
- * A harness that brings a cluster up, says on stdout which processes there are, and waits for its
- * own end. Arguments: data directory, log directory, directory to hand over to the guardian, and
- * optionally a node to pause.
+ * A fake harness that launches a cluster, prints its pids and waits to be killed. Arguments: data
+ * directory, log directory, directory for the supervisor to remove, optional node to pause.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { nodeId } from '../../../contracts/names.ts';
@@ -9,7 +8,7 @@ import { defined } from '../../../lib/assert.ts';
 import { launchLocalCluster } from '../launch.ts';
 import { fakeTarget } from './fake-target.ts';
 
-/** The one line on its stdout. */
+/** The JSON line that the fake harness prints. */
 export interface FakeHarnessLine {
   readonly supervisor: number;
   readonly nodes: readonly number[];
@@ -28,8 +27,8 @@ const cluster = await launchLocalCluster({
 });
 if (paused !== undefined) await cluster.processes.pause(nodeId(paused));
 const line: FakeHarnessLine = {
-  supervisor: defined(cluster.supervisorPid, 'it runs'),
-  nodes: cluster.nodes.map((node) => defined(cluster.processes.pid(node), 'it runs')),
+  supervisor: defined(cluster.supervisorPid, 'the supervisor is running'),
+  nodes: cluster.nodes.map((node) => defined(cluster.processes.pid(node), 'the node is running')),
   urls: cluster.nodes.map((node) => cluster.url(node)),
 };
 process.stdout.write(`${JSON.stringify(line)}\n`);

@@ -1,6 +1,6 @@
 /**
- * A node for the tests of the local cluster: it answers who it is, counts its starts in its data
- * directory, and sends and receives text on the peer ports. It ends when its stdin closes.
+ * A fake node for cluster tests. It reports its status over HTTP, counts its starts in its data
+ * directory and exchanges text with peers. It exits when its stdin closes.
  */
 import { appendFileSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -8,19 +8,19 @@ import { connect, createServer as createTcpServer, type Socket } from 'node:net'
 import { join } from 'node:path';
 import type { LaunchRequest } from '../../../contracts/target.ts';
 
-/** The answer to `GET /status`. */
+/** The response to `GET /status`. */
 export interface FakeStatus {
   readonly node: string;
   readonly pid: number;
-  /** How often a node has been started with this data directory. */
+  /** The number of starts with this data directory. */
   readonly starts: number;
-  /** Everything that peers sent since this start, in order of arrival. */
+  /** All text received from peers since this start, in order of arrival. */
   readonly received: string;
-  /** Connections from peers that have ended since this start. */
+  /** The number of incoming peer connections that have closed since this start. */
   readonly ended: number;
-  /** Peers to which this node has a connection that it dialled. */
+  /** The peers to which this node has an outgoing connection. */
   readonly dialled: readonly string[];
-  /** Since its start, by its monotonic clock. */
+  /** The uptime, measured with the monotonic clock. */
   readonly upMs: number;
 }
 
@@ -36,7 +36,7 @@ let ended = 0;
 process.stdout.write(`${request.node} runs\n`);
 process.stdin.resume().on('end', () => process.exit(0));
 if (request.settings['crash'] === request.node) process.exit(3);
-// A node that does not end when it is asked to.
+// Simulate a node that ignores SIGTERM.
 if (request.settings['deaf'] === request.node) process.on('SIGTERM', () => {});
 
 createTcpServer((socket) => {
@@ -45,7 +45,7 @@ createTcpServer((socket) => {
   socket.on('close', () => (ended += 1));
 }).listen(request.peerPort, request.host);
 
-// It ends no connection by itself: one that was paused for long would do so before it reads what was asked.
+// Disable the keep-alive timeout, which after a long pause would drop unread requests.
 createServer({ keepAliveTimeout: 0 }, (http, answer) => {
   const url = new URL(http.url ?? '/', 'http://fake');
   if (url.pathname === '/send') send(url);
@@ -64,7 +64,7 @@ createServer({ keepAliveTimeout: 0 }, (http, answer) => {
   answer.end(JSON.stringify(status));
 }).listen(request.clientPort, request.host);
 
-/** `/send?to=n2&text=…`, on one connection for each peer as long as it holds. */
+/** Handles `/send?to=n2&text=…`, reusing one connection per peer. */
 function send(url: URL): void {
   const to = url.searchParams.get('to') ?? '';
   let socket = outgoing.get(to);
@@ -80,7 +80,7 @@ function send(url: URL): void {
   socket.write(url.searchParams.get('text') ?? '');
 }
 
-/** `/work?ms=…` of the processor's time, however long that takes. */
+/** Handles `/work?ms=…` by consuming that much CPU time. */
 function work(ms: number): void {
   const before = process.cpuUsage();
   const usedUs = (): number => {

@@ -7,7 +7,7 @@ import { LinkProxy } from '../link-proxy.ts';
 import { claimPorts } from '../ports.ts';
 import { HOST } from '../protocol.ts';
 
-/** One side of a connection, and everything that was seen of the other. */
+/** One end of a test connection, which records everything that it receives. */
 export class End {
   readonly socket: Socket;
   readonly #hash = createHash('sha256');
@@ -34,7 +34,7 @@ export class End {
   }
 }
 
-/** The peer port of `to`: every connection that reached it. */
+/** Listens on the peer port of the destination node and records each connection. */
 export async function openServer(port: number): Promise<{ ends: End[]; close: () => void }> {
   const ends: End[] = [];
   const server = createServer({ allowHalfOpen: true }, (socket) => ends.push(new End(socket)));
@@ -48,7 +48,7 @@ export async function openServer(port: number): Promise<{ ends: End[]; close: ()
   return { ends, close };
 }
 
-/** Dials as `from` does. */
+/** Connects to a link as the source node would. */
 export async function dial(port: number): Promise<End> {
   const socket = connect({ host: HOST, port, allowHalfOpen: true });
   const end = new End(socket);
@@ -57,7 +57,7 @@ export async function dial(port: number): Promise<End> {
   return end;
 }
 
-/** A proxy with a server behind it, as long as the test runs. */
+/** A proxy and the server behind it, both closed at the end of the test. */
 export interface OpenLink {
   readonly port: number;
   readonly targetPort: number;
@@ -79,22 +79,19 @@ export function until(claim: () => void): Promise<void> {
   return vi.waitFor(claim, { timeout: 30_000, interval: 5 });
 }
 
-/** A connection through the link with a word exchanged in both directions. */
+/** Connects through the link and exchanges one message in each direction. */
 export async function connectThrough(link: OpenLink): Promise<{ from: End; to: End }> {
   const index = link.server.ends.length;
   const from = await dial(link.port);
   await until(() => expect(link.server.ends.length).toBe(index + 1));
-  const to = defined(link.server.ends[index], 'just seen');
+  const to = defined(link.server.ends[index], 'the server accepted the connection');
   from.socket.write('hello');
   to.socket.write('welcome');
   await until(() => expect([to.text, from.text]).toEqual(['hello', 'welcome']));
   return { from, to };
 }
 
-/**
- * Several round trips through another link in the same process: what the kernel had for a proxy
- * before has been offered to it many times over by then, and would have crossed if it could.
- */
+/** Runs round trips through another link, so that any data that could cross a proxy has crossed. */
 export async function letPassWhatCan(): Promise<void> {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
