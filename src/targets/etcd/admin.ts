@@ -7,7 +7,7 @@ import type { LaunchedNodes } from './launched-nodes.ts';
 import type { MemberNames } from './members.ts';
 import { type Invitation, JOIN } from './standing-by.ts';
 
-/** How members and leader are changed. */
+/** Implements membership changes and leadership transfers for etcd. */
 export function etcdAdmin(names: MemberNames, nodes: LaunchedNodes): Required<TargetAdmin> {
   return {
     async members(url, timeoutNs) {
@@ -18,17 +18,17 @@ export function etcdAdmin(names: MemberNames, nodes: LaunchedNodes): Required<Ta
       return { voters: voters.toSorted(), outgoing: [], learners: [] };
     },
 
-    // etcd changes one member at a time: one step for each call, and whoever calls does until it is so.
+    // etcd changes one member at a time, so each call makes one step and the caller repeats it.
     async changeMembers(url, voters, timeoutNs) {
       await using gateway = new Gateway(url);
       const members = await membersOf(gateway, nodes, timeoutNs);
-      if (members === undefined) return { type: 'refused', error: 'it does not tell who they are' };
+      if (members === undefined) return { type: 'refused', error: 'the node did not return the member list' };
       const step = nextStep(members, voters);
       switch (step.type) {
         case 'add': {
           const peerURLs = [nodes.peerUrlOf(step.name)];
           const added = await gateway.ask('/v3/cluster/member/add', { peerURLs }, timeoutNs);
-          return partly(added, `${step.name} was added, and has not begun`);
+          return partly(added, `${step.name} was added but has not started`);
         }
         case 'invite':
           return await invite(step.member, members, { nodes, timeoutNs });
@@ -46,11 +46,11 @@ export function etcdAdmin(names: MemberNames, nodes: LaunchedNodes): Required<Ta
 
     async transferLeadership(url, to, timeoutNs) {
       await using gateway = new Gateway(url);
-      // Who was removed and added again has another id.
+      // Refresh the ids, because a member that was removed and added again has a new one.
       await names.learn(gateway, timeoutNs);
       const targetID = names.idOf(to);
       if (targetID === undefined) {
-        return { type: 'refused', error: `no member is known by the name ${to}` };
+        return { type: 'refused', error: `no member is named ${to}` };
       }
       const path = '/v3/maintenance/transfer-leadership';
       const result = await gateway.ask(path, { targetID }, timeoutNs);
@@ -63,7 +63,9 @@ interface Member {
   readonly id: string;
   readonly name: string;
   readonly peerUrl: string;
-  /** It has told its name: until then it votes for nobody, and counts all the same. */
+  /**
+   * True once the member has published its name. Before that it counts for quorum but cannot vote.
+   */
   readonly hasBegun: boolean;
 }
 
@@ -87,7 +89,7 @@ type Step =
   | { readonly type: 'invite' | 'remove'; readonly member: Member }
   | { readonly type: 'none' };
 
-/** Who has not begun is dealt with first, since it counts; and who is to come comes before others go. */
+/** Handles unstarted members first, as they count for quorum. Adds members before removing any. */
 function nextStep(members: readonly Member[], voters: readonly string[]): Step {
   const waiting = members.find(({ hasBegun }) => !hasBegun);
   if (waiting !== undefined) {
@@ -106,7 +108,7 @@ async function invite(
 ): Promise<AdminOutcome> {
   const url = nodes.urlOf(name);
   if (url === undefined)
-    return { type: 'unknown', error: `${name} was added, and does not stand by` };
+    return { type: 'unknown', error: `${name} was added but is not in standby` };
   const invitation: Invitation = {
     id,
     members: members.map((member) => `${member.name}=${member.peerUrl}`).join(','),
@@ -114,10 +116,10 @@ async function invite(
   await using gateway = new Gateway(url);
   const result = await gateway.ask(JOIN, invitation, timeoutNs);
   const why = result.type === 'answer' ? '' : `: ${result.error}`;
-  return { type: 'unknown', error: `${name} was added, and has not begun${why}` };
+  return { type: 'unknown', error: `${name} was added but has not started${why}` };
 }
 
-/** @param done - what is true after an answer, though more may be needed */
+/** Reports a successful step as `unknown`, because further steps may be needed. */
 function partly(result: GatewayResult, done: string): AdminOutcome {
   return result.type === 'answer' ? { type: 'unknown', error: done } : result;
 }

@@ -6,11 +6,11 @@ import { answerText, type RudeServer, startRudeServer } from '../testing/rude-se
 import { makeEtcdTarget } from './index.ts';
 
 const WRITE: Invocation = { f: 'write', key: 'k', value: 5 };
-/** Of whatever ends before: generous, a busy machine is no bug. */
+/** A generous timeout for requests that are expected to finish. */
 const IN_TIME = 60 * SECOND;
 const HEADER = { member_id: '11', revision: '42', raft_term: '7' };
 
-/** A node that gives each path its answer: a status and a body, or undefined for none at all. */
+/** Starts a fake node with a status and body per path. Other paths drop the connection. */
 async function answering(
   answers: Readonly<Record<string, readonly [number, unknown] | undefined>>,
 ): Promise<RudeServer> {
@@ -36,7 +36,7 @@ async function invoke(
   return await client.invoke(invocation, IN_TIME);
 }
 
-test('an answer says who gave it, in which term, at which revision', async () => {
+test('an etcd completion records the responding node, its term and the revision', async () => {
   const members = [{ ID: '11', name: 'n1' }, { ID: '12', name: 'n2' }, { ID: '13' }];
   const { url } = await answering({
     '/v3/kv/put': [200, { header: HEADER }],
@@ -70,30 +70,30 @@ test.each([
   ['fail', 503, 'etcdserver: too many requests'],
   ['fail', 500, 'raft proposal dropped'],
   ['fail', 503, 'etcdserver: not capable'],
-  // It was on its way.
+  // The proposal may still be committed.
   ['info', 503, 'etcdserver: request timed out'],
   ['info', 503, 'etcdserver: request timed out, possibly due to previous leader failure'],
   ['info', 503, 'etcdserver: leader changed'],
-  // Done all the same, and refused only from the next one on.
+  // etcd applies this write and rejects only later ones.
   ['info', 429, 'etcdserver: mvcc: database space exceeded'],
   ['info', 500, 'what nobody has ever heard of'],
-])('%s: %i %s', async (type, status, message) => {
+])('a write completes as %s after the response %i %s', async (type, status, message) => {
   const server = await answering({ '/v3/kv/put': [status, { error: message, message, code: 14 }] });
   expect(await invoke(server.url)).toEqual({
     type,
     error: `${status} ${JSON.stringify(message)}`,
   });
-  expect(server.seen, 'nothing is sent twice').toHaveLength(1);
+  expect(server.seen, 'the request is not retried').toHaveLength(1);
 });
 
-test('a connection that is dropped after the request leaves its outcome open, a refused one does not', async () => {
+test("a dropped connection leaves a write's outcome unknown, and a refused connection fails it", async () => {
   const server = await answering({});
   expect(await invoke(server.url)).toMatchObject({ type: 'info' });
   expect(server.seen).toHaveLength(1);
   expect(await invoke('http://127.0.0.1:9')).toMatchObject({ type: 'fail' });
 });
 
-test('without its lease a lock was not asked for, whatever became of the lease', async () => {
+test('an acquire fails without requesting the lock if its lease grant gets no response', async () => {
   const server = await answering({ '/v3/kv/txn': [200, { header: HEADER, succeeded: true }] });
   const acquire = { f: 'acquire', key: 'k', value: 1_000 };
   expect(await invoke(server.url, acquire, 'lease-lock')).toMatchObject({ type: 'fail' });
@@ -102,8 +102,8 @@ test('without its lease a lock was not asked for, whatever became of the lease',
   expect(await invoke(server.url, forGood, 'lease-lock')).toMatchObject({ type: 'ok', value: 42 });
 });
 
-// Made up, as 3.6.0 answers by its sources and by etcd#21663: it does not run here.
-test('a release that tells its state to root only says so, and not that it does not answer', async () => {
+// The fake response follows the source of etcd 3.6.0 and etcd#21663; 3.6.0 does not run here.
+test('a status request that only root may make causes a permission error, not a timeout', async () => {
   const denied = 'etcdserver: permission denied';
   const { url } = await answering({
     '/v3/maintenance/status': [403, { code: 7, message: denied, details: [] }],
@@ -112,12 +112,12 @@ test('a release that tells its state to root only says so, and not that it does 
   await expect(probing).rejects.toThrow(
     expect.objectContaining({
       code: 'GONG-E229',
-      fix: expect.stringContaining('users with the role root') as unknown,
+      fix: expect.stringContaining('role root') as unknown,
     }) as Error,
   );
 });
 
-test('a node that has let Gong in and refuses it later is a finding, and ends no run', async () => {
+test('a node that rejects credentials after accepting them fails operations but does not end the run', async () => {
   const answers: Record<string, readonly [number, unknown]> = {
     '/v3/maintenance/status': [200, { header: HEADER, leader: '11', raftTerm: '7' }],
     '/v3/kv/range': [200, { header: HEADER }],
@@ -132,7 +132,7 @@ test('a node that has let Gong in and refuses it later is a finding, and ends no
   expect(await invoke(url)).toMatchObject({ type: 'fail' });
 });
 
-test('leadership is moved to a member by its number', async () => {
+test('a leadership transfer addresses the member by its numeric id', async () => {
   const { url, seen } = await answering({
     '/v3/cluster/member/list': [200, { members: [{ ID: '18446744073709551615', name: 'n2' }] }],
     '/v3/maintenance/transfer-leadership': [200, {}],
@@ -145,7 +145,7 @@ test('leadership is moved to a member by its number', async () => {
 });
 
 test.each([{}, { 'etcd.user': 'root' }])(
-  'a node that closes a plain connection may want TLS, with the settings %j',
+  'the probe suggests https when a node closes a plain connection, with the settings %j',
   async (settings) => {
     await using server = await startRudeServer((socket) => socket.on('data', () => socket.end()));
     vi.stubEnv('ETCDCTL_PASSWORD', 'secret');

@@ -10,7 +10,6 @@ import { headerOf, type MemberNames } from './members.ts';
 import { type GatewayRequest, requestOf } from './requests.ts';
 import { Watching } from './watching.ts';
 
-/** A client of one node of etcd. */
 export function connectTo(
   url: string,
   { readMode, model }: ConnectOptions,
@@ -48,9 +47,9 @@ function knownRequest(
   throw new UserError({
     kind: 'usage',
     code: 'GONG-E228',
-    what: `the etcd target cannot ${invocation.f} ${JSON.stringify(invocation.value)} as a ${model}`,
-    why: 'the model has no such operation, or etcd cannot do it in one request',
-    fix: 'choose a workload of other operations',
+    what: `the etcd target does not support ${invocation.f} ${JSON.stringify(invocation.value)} ` + `with the model ${model}`,
+    why: 'the model has no such operation, or etcd cannot perform it in one request',
+    fix: 'choose a workload with other operations',
   });
 }
 
@@ -66,23 +65,23 @@ async function attempt(
   if (leaseSeconds !== undefined) {
     const beganMs = performance.now();
     const granted = await gateway.ask('/v3/lease/grant', { TTL: leaseSeconds }, deadlineNs);
-    // Whatever became of the lease: nothing hangs on it, and the object was not asked for anything.
-    if (granted.type !== 'answer') return { type: 'refused', error: `no lease: ${granted.error}` };
+    // Even if the lease was granted, no key uses it and the operation was never sent.
+    if (granted.type !== 'answer') return { type: 'refused', error: `could not get a lease: ${granted.error}` };
     lease = String(granted.answer['ID']);
     leftNs -= (performance.now() - beganMs) * 1e6;
-    if (leftNs <= 0) return { type: 'refused', error: 'no lease in time' };
+    if (leftNs <= 0) return { type: 'refused', error: 'timed out while getting a lease' };
   }
   const result = await gateway.ask(path, body(lease), leftNs);
   if (result.type !== 'answer') return result;
   const found = told(result.answer);
   if (found === undefined) {
-    return { type: 'refused', error: 'nothing was done: the key holds what does not fit' };
+    return { type: 'refused', error: "not applied: the key's value is incompatible with the operation" };
   }
   const { value, applied } = found;
   return { type: 'ok', value, applied, served: served(result.answer) };
 }
 
-/** The node that was asked, its term, and the store's revision when it answered. */
+/** Reads the responding node, its term and the store's revision from a response header. */
 function servedBy(answer: Fields, names: MemberNames): Served {
   const header = headerOf(answer);
   const name = names.nameOf(header['member_id']);

@@ -6,6 +6,6 @@ test.each([
   ['{"level":"warn","msg":"alarm raised","alarm":"CORRUPT","from":"8e9e"}', true],
   ['{"level":"warn","msg":"alarm raised","alarm":"NOSPACE","from":"8e9e"}', false],
   ['panic: failed to find local ID in cluster', false],
-])('the log line %s is fatal: %s', (line, isFatal) => {
+])('whether the etcd log line %s counts as a crash is %s', (line, isFatal) => {
   expect(makeEtcdTarget().fatalPatterns?.some((one) => one.test(line))).toBe(isFatal);
 });

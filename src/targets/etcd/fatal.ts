@@ -1,9 +1,9 @@
 /**
- * Lines that no fault excuses. A plain `panic:` is not among them: a member that was removed may panic
- * while it ends (etcd#21966). Any other panic ends the process, and is reported for that.
+ * Log lines that count as a crash under any fault. A plain `panic:` is excluded, because a removed
+ * member may panic while exiting (etcd#21966). Other panics are reported as process exits.
  */
 export const FATAL_PATTERNS: readonly RegExp[] = [
-  // Go's runtime, for example after concurrent writes to a map.
+  // A Go runtime error, for example after concurrent writes to a map.
   /^fatal error: /,
   // Raft has lost entries that it had acknowledged.
   /tocommit\(\d+\) is out of range/,

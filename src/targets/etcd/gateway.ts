@@ -2,37 +2,37 @@ import { Connection } from '../http/connection.ts';
 import { type Access, headersOf, openAccess, type User } from './access.ts';
 import { isDefinite, isTokenLost } from './errors.ts';
 
-/** A record of an answer, of which nothing is known yet. */
+/** An unvalidated JSON object from a response. */
 export type Fields = Readonly<Record<string, unknown>>;
 
-/** How one request to etcd's JSON gateway ended. */
+/** The result of one request to etcd's JSON gateway. */
 export type GatewayResult = { readonly type: 'answer'; readonly answer: Fields } | GatewayFailure;
 
 export interface GatewayFailure {
-  /** `refused`: it certainly did not happen. `unknown`: it may have happened, or may happen later. */
+  /** `refused`: the request certainly had no effect. `unknown`: it may have, now or later. */
   readonly type: 'refused' | 'unknown';
   readonly error: string;
-  /** The node closed the connection without an answer. */
+  /** The node closed the connection without a response. */
   readonly isClosedByServer?: true;
 }
 
 /**
- * One connection at a time to one node, opened when it is needed; one request at a time, never repeated. Nor
- * does the gateway, a part of the node, repeat one that etcd may have begun to do.
+ * A client for one node's JSON gateway. It connects lazily, sends one request at a time and never
+ * retries. The gateway does not retry a request that etcd may have started either.
  */
 export class Gateway implements AsyncDisposable {
   readonly #url: string;
   readonly #access: Access;
   readonly #connection: Connection;
 
-  /** @param access - by default the node lets everybody in */
+  /** @param access - by default, the client is anonymous */
   constructor(url: string, access: Access = openAccess()) {
     this.#url = url;
     this.#access = access;
     this.#connection = new Connection(url, access.tls);
   }
 
-  /** @param deadlineNs - from now */
+  /** @param deadlineNs - the timeout, relative to now */
   async ask(path: string, body: object, deadlineNs: number): Promise<GatewayResult> {
     const { user, tokens } = this.#access;
     if (user === undefined || tokens.has(this.#url)) return this.#ask(path, body, deadlineNs);
@@ -40,11 +40,11 @@ export class Gateway implements AsyncDisposable {
     const refusal = await this.#logIn(user, deadlineNs);
     if (refusal !== undefined) return refusal;
     const leftNs = deadlineNs - (performance.now() - beganMs) * 1e6;
-    if (leftNs <= 0) return { type: 'refused', error: 'not logged in in time' };
+    if (leftNs <= 0) return { type: 'refused', error: 'timed out while logging in' };
     return this.#ask(path, body, leftNs);
   }
 
-  /** @returns why there is no token: what was to be asked was not sent then */
+  /** Gets an auth token. A failure is definite, because the actual request is not sent. */
   async #logIn({ name, password }: User, deadlineNs: number): Promise<GatewayResult | undefined> {
     const { tokens } = this.#access;
     const result = await this.#ask('/v3/auth/authenticate', { name, password }, deadlineNs);
@@ -52,7 +52,7 @@ export class Gateway implements AsyncDisposable {
       const { token } = result.answer;
       tokens.set(this.#url, typeof token === 'string' ? token : '');
     } else if (result.error.includes('authentication is not enabled')) tokens.set(this.#url, '');
-    else return { ...result, type: 'refused', error: `not logged in: ${result.error}` };
+    else return { ...result, type: 'refused', error: `login failed: ${result.error}` };
     return undefined;
   }
 
@@ -67,14 +67,14 @@ export class Gateway implements AsyncDisposable {
     if (answer === undefined) {
       return {
         type: 'unknown',
-        error: `status ${result.status} with a body that is no JSON object: ${result.body.slice(0, 200).trim()}`,
+        error: `status ${result.status} with a body that is not a JSON object: ${result.body.slice(0, 200).trim()}`,
       };
     }
     if (result.status === 200) return { type: 'answer', answer };
-    // 3.4 and 3.5 say it twice, later ones in `message` alone.
+    // etcd 3.4 and 3.5 set both fields; later versions set only `message`.
     const text = answer['message'] ?? answer['error'];
     const error = `${result.status} ${JSON.stringify(text ?? null)}`;
-    // The next request gets another one.
+    // The next request logs in again.
     if (isTokenLost(text)) this.#access.tokens.delete(this.#url);
     return { type: isDefinite(text) ? 'refused' : 'unknown', error };
   }
@@ -84,14 +84,14 @@ export class Gateway implements AsyncDisposable {
   }
 }
 
-/** Undefined where it is no record. */
+/** Returns the value if it is a JSON object, and otherwise undefined. */
 export function fieldsOf(value: unknown): Fields | undefined {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
     ? (value as Fields)
     : undefined;
 }
 
-/** A list of records; an absent one is empty, as in all that comes of protocol buffers. */
+/** Reads a list of objects. Protocol Buffers omit empty lists, so a missing list is empty. */
 export function recordsOf(value: unknown): readonly Fields[] {
   if (!Array.isArray(value)) return [];
   return value.flatMap((one: unknown) => {
@@ -100,7 +100,7 @@ export function recordsOf(value: unknown): readonly Fields[] {
   });
 }
 
-/** Whole numbers are texts here; an absent one is 0. */
+/** Reads an integer, which the gateway encodes as a string and omits if it is 0. */
 export function numberOf(value: unknown): number {
   return Number(value ?? 0);
 }

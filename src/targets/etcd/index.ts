@@ -26,12 +26,11 @@ import { STANDS_BY } from './standing-by.ts';
 
 const KEEPER = fileURLToPath(new URL('./keeper.ts', import.meta.url));
 
-/** It can be launched, and says everything of itself. */
 export interface EtcdTarget extends Target {
   launch(request: LaunchRequest): LaunchSpec;
 }
 
-/** etcd 3.4 and later, spoken to through the JSON gateway of its v3 API. */
+/** Creates the target for etcd 3.4 and later, which uses the JSON gateway of the v3 API. */
 export function makeEtcdTarget(): EtcdTarget {
   const names = new MemberNames();
   const nodes = new LaunchedNodes();
@@ -43,7 +42,7 @@ export function makeEtcdTarget(): EtcdTarget {
     functions: FUNCTIONS_KNOWN,
     hasLeader: true,
     fatalPatterns: FATAL_PATTERNS,
-    // The read mode also applies to read-only transactions, but to no operation of a lock.
+    // The read mode also applies to read-only transactions, but not to lock operations.
     promises: ({ readMode, model }) => promises(model === 'lease-lock' ? 'linearizable' : readMode),
     launch(request) {
       const found = requireEtcd(request.version);
@@ -52,24 +51,24 @@ export function makeEtcdTarget(): EtcdTarget {
     },
     versions: {
       ...debianVersions('etcd'),
-      whyNoDowngrade: 'a member of 3.4.23 refuses to start in a cluster whose version is 3.5',
+      whyNoDowngrade: 'an etcd 3.4.23 member refuses to start in a cluster whose version is 3.5',
     },
     container: {
       image: (settings) => `etcd:${parseTunables(settings).containerVersion}`,
       launch: (request) => etcdNode(request, { nodes, keeper: ['node', '/gong/etcd-keeper.mjs'] }),
     },
     resolveSettings(settings) {
-      // Clients and probes are told no settings.
+      // Store the credentials now, because clients and probes do not receive settings.
       access = readAccess(parseTunables(settings));
       return resolveSettings(settings);
     },
-    // A follower waits for its time-out and as much again at most.
+    // A follower's randomized timeout is at most twice the configured value.
     electionTimeoutNsMax: (settings) => 2 * parseTunables(settings).electionTimeoutNs,
     probe: (url, timeoutNs) => probe(url, timeoutNs, { names, nodes, access, admitted }),
     admin: etcdAdmin(names, nodes),
     connect: (url, options) => connectTo(url, options, { names, access }),
     requests: {
-      // With users or certificates every request needs more than its text.
+      // A prepared request cannot carry a login or a client certificate.
       requestOf: (invocation, options) =>
         access.user === undefined && access.tls === undefined
           ? httpOf(invocation, options)
@@ -92,13 +91,13 @@ function httpOf(
   return { method: 'POST', path: request.path, body: JSON.stringify(request.body()) };
 }
 
-/** etcd closes a connection that it takes for no TLS, and says nothing. */
+/** Adds a TLS hint, because a TLS listener closes a plain connection without a message. */
 function whySilent(url: string, { error, isClosedByServer }: GatewayFailure): string {
   const isPlain = url.startsWith('http:') && isClosedByServer === true;
-  return isPlain ? `${error}; it may want https:// instead of http://` : error;
+  return isPlain ? `${error}; the node may require https:// instead of http://` : error;
 }
 
-/** What a run puts into a cluster that runs already has names that begin like this. */
+/** A range request for the key prefix that Gong uses in an existing cluster. */
 const OWN_KEYS = {
   key: toBase64('gong-'),
   range_end: toBase64('gong.'),
@@ -113,7 +112,7 @@ function promises(readMode: string): ConsistencyPromise {
     consistency: 'weaker',
     models: MODELS_KNOWN,
     allows: ['stale-read'],
-    note: 'a member answers reads from what it has, without asking the others',
+    note: 'a member serves reads from its local state, without contacting the others',
   };
 }
 
@@ -121,16 +120,15 @@ interface ProbeParts {
   readonly names: MemberNames;
   readonly nodes: LaunchedNodes;
   readonly access: Access;
-  /** URLs of nodes that were seen to let Gong in. */
+  /** The URLs of nodes that have accepted Gong's credentials. */
   readonly admitted: Set<string>;
 }
 
 /**
- * What the member knows itself. Not `/health`: that writes through the log to find out, and a node that is
- * cut off would tell nothing at all.
+ * Reads a member's local status. `/health` is unsuitable, because it needs a quorum.
  *
- * @throws UserError (`usage`, GONG-E229) when it lets nobody in who comes like this, and never has: no
- *   operation would be done, and only the user can help it
+ * @throws UserError (`usage`, GONG-E229) when an existing cluster's node rejects the credentials
+ *   and has never accepted them, because no operation could succeed
  */
 async function probe(
   url: string,
@@ -147,7 +145,7 @@ async function probe(
   requireEntry(result);
   if (result.type !== 'answer') return isAsked ? { failure: whySilent(url, result) } : undefined;
   if (isAsked) {
-    // Many a release tells its status to everybody, and its keys to nobody.
+    // Many releases report their status without authentication, so also try reading keys.
     const read = await gateway.ask('/v3/kv/range', OWN_KEYS, timeoutNs);
     requireEntry(read);
     if (read.type === 'answer') admitted.add(url);

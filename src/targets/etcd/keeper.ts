@@ -1,7 +1,9 @@
 /**
- * Runs etcd for a node that may join a cluster and leave it: `node keeper.ts JSON`. etcd itself cannot wait to
- * be added; it ends when it is removed, and what it has stored is of no use then: who is added again is
- * another member, with another id. This program stands by in its place, and begins anew when it is invited.
+ * Runs etcd for a node that may join and leave the cluster. Usage: `node wrapper.ts JSON`.
+ *
+ * etcd cannot wait to be added and exits when it is removed. A member that is added again has a new
+ * id and cannot reuse its data. So this wrapper waits in standby and starts a fresh etcd when
+ * invited.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -9,15 +11,15 @@ import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { type KeptNode, standBy } from './standing-by.ts';
 
-// Gong's own launch wrote it.
+// Gong generated this argument, so it needs no validation.
 const node = JSON.parse(process.argv[2] ?? '') as KeptNode;
 const stored = path.join(node.dataDir, 'member');
-/** What it had stored as a member that it is no more; that it is there keeps it from founding a cluster again. */
+/** The data of a former membership. Its presence keeps the node from bootstrapping again. */
 const left = path.join(node.dataDir, 'left');
 let etcd: ChildProcess | undefined;
 let isEnding = false;
 
-/** Ends with etcd, once that has ended. */
+/** Forwards the signal to etcd. The wrapper exits once etcd has exited. */
 function end(signal: NodeJS.Signals): void {
   isEnding = true;
   if (etcd === undefined) process.exit(0);
@@ -36,7 +38,7 @@ interface Beginning {
   readonly isInvited: boolean;
 }
 
-/** Whom etcd begins with: who is a member already knows the others. Waits for an invitation where one is needed. */
+/** Returns etcd's initial-cluster flags, waiting for an invitation if the node is not a member. */
 async function beginning(): Promise<Beginning> {
   if (hasJoined()) return { flags: [], isInvited: false };
   const isFounder = node.founders !== null && !existsSync(left);
@@ -47,10 +49,8 @@ async function beginning(): Promise<Beginning> {
 }
 
 /**
- * Runs etcd to its end. When it was removed it ends by itself a second later, with 0; but whoever asks for its
- * status meanwhile makes it panic, in 3.4 at least.
- *
- * @returns whether it was removed
+ * Runs etcd until it exits and returns whether it was removed. A removed member exits with 0 after
+ * a second, but a status request in that time makes it panic (at least in 3.4).
  */
 async function runEtcd(flags: readonly string[]): Promise<boolean> {
   etcd = spawn('etcd', [...node.flags, ...flags], { stdio: ['ignore', 'inherit', 'pipe'] });

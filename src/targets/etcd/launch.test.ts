@@ -21,14 +21,14 @@ const REQUEST: LaunchRequest = {
   settings: {},
 };
 
-test('members with addresses of their own dial them', () => {
+test('etcd members with their own addresses connect to each other directly', () => {
   const { args, env } = nodeOf(REQUEST);
   expect(args).toContain('--initial-cluster=n1=http://10.0.0.1:2380,n2=http://10.0.0.2:2380');
   expect(args).toContain('--initial-advertise-peer-urls=http://10.0.0.1:2380');
   expect(env).toEqual({});
 });
 
-test('where links have proxies, all know one address of each, and dial it through theirs', () => {
+test('with link proxies, etcd members advertise one address each and connect through SOCKS', () => {
   const proxy = 'socks5://n1:gong@127.0.0.1:7100';
   const common = { proxy, hosts: { n1: '192.0.2.1', n2: '192.0.2.2' } };
   const peers = [{ id: n2, host: '127.0.0.1', port: 7_107 }];
@@ -40,7 +40,7 @@ test('where links have proxies, all know one address of each, and dial it throug
   expect(env).toMatchObject({ HTTP_PROXY: proxy, NO_PROXY: '' });
 });
 
-test('where members may change, a keeper runs etcd, and knows where its node reaches the others', () => {
+test("with spare nodes, a wrapper runs etcd and receives the peers' URLs", () => {
   const n3 = nodeId('n3');
   const spare = { id: n3, host: '10.0.0.3', port: 2380 };
   const peers = [...REQUEST.peers, spare];
@@ -56,7 +56,7 @@ test('where members may change, a keeper runs etcd, and knows where its node rea
   expect(JSON.parse(added.args[1] ?? '')).toMatchObject({ name: 'n3', founders: null });
 });
 
-test('settings become flags, in the units that etcd takes', () => {
+test('etcd settings become flags in the units that etcd expects', () => {
   const settings = { 'etcd.heartbeatInterval': '20ms', 'etcd.electionTimeout': '0.2s' };
   expect(nodeOf({ ...REQUEST, settings }).args).toEqual(
     expect.arrayContaining([
@@ -73,7 +73,7 @@ test('settings become flags, in the units that etcd takes', () => {
   });
 });
 
-test('nodes that Gong starts have no users, and say so to whom names one', () => {
+test('etcd.user is rejected for nodes that Gong starts', () => {
   const settings = { 'etcd.user': 'root' };
   expect(() => nodeOf({ ...REQUEST, settings })).toThrow(
     expect.objectContaining({ kind: 'usage', code: 'GONG-E229' }) as Error,
@@ -85,12 +85,12 @@ test.each([
   [{ 'etcd.heartbeatInterval': 'often' }, 'GONG-E227'],
   [{ 'etcd.heartbeatInterval': '1.5ms' }, 'GONG-E227'],
   [{ 'etcd.electionTimeout': '400ms' }, 'GONG-E227'],
-])('%j is refused before anything starts', (settings, code) => {
+])('the etcd settings %j are rejected before launch', (settings, code) => {
   const resolve = () => makeEtcdTarget().resolveSettings(settings);
   expect(resolve).toThrow(expect.objectContaining({ kind: 'usage', code }) as Error);
 });
 
-test('where etcd is not installed, that is said, and how to get it', () => {
+test('a missing etcd binary causes an error with installation instructions', () => {
   vi.stubEnv('PATH', '/nonexistent');
   vi.stubEnv('XDG_CACHE_HOME', '/nonexistent');
   try {

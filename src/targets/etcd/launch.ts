@@ -9,23 +9,23 @@ import { ACCESS_SETTINGS, parseTunables } from './settings.ts';
 import type { KeptNode } from './standing-by.ts';
 
 export interface EtcdNodeParts {
-  /** Remembers where it is reached by the others. */
+  /** The registry in which the node's peer URL is recorded. */
   readonly nodes: LaunchedNodes;
-  /** The command for `keeper.ts`. */
+  /** The command that runs `wrapper.ts`. */
   readonly keeper: readonly [command: string, program: string];
 }
 
 /**
- * The command of one node, wherever it runs: etcd itself, and where members may be changed its keeper.
+ * Returns a node's command: etcd itself, or its wrapper if the cluster has spare nodes.
  *
- * @throws UserError those of the settings
+ * @throws UserError for invalid settings
  */
 export function etcdNode(request: LaunchRequest, { nodes, keeper }: EtcdNodeParts): LaunchSpec {
   const { node, clusterId, dataDir, host, clientPort, peerPort, peers, initial, common } = request;
   const tunables = parseTunables(request.settings);
   refuseAccess(request.settings);
   const urlOf = (peer: { readonly id: string; readonly host: string; readonly port: number }) =>
-    // Of a common host the port does not matter, as long as it is the same for everybody.
+    // With advertised hosts any port works, as long as all nodes use the same one.
     common === undefined
       ? `http://${peer.host}:${peer.port}`
       : `http://${common.hosts[peer.id]}:${PEER_PORT}`;
@@ -59,7 +59,7 @@ export function etcdNode(request: LaunchRequest, { nodes, keeper }: EtcdNodePart
     dataDir,
     host,
     clientPort,
-    // With it etcd refuses to change members for five seconds after any two have lost touch.
+    // The strict check would reject membership changes for 5 s after any peer disconnects.
     flags: [...flags, '--strict-reconfig-check=false'],
     founders: initial.includes(node) ? founders : null,
     peers: Object.fromEntries(peers.map((peer) => [peer.id, `http://${peer.host}:${peer.port}`])),
@@ -68,16 +68,16 @@ export function etcdNode(request: LaunchRequest, { nodes, keeper }: EtcdNodePart
   return { command, args: [program, JSON.stringify(kept)], env };
 }
 
-/** Nodes that Gong starts let everybody in. @throws UserError GONG-E229 */
+/** Rejects credential settings (GONG-E229), because launched nodes have no authentication. */
 function refuseAccess(settings: LaunchRequest['settings']): void {
   const name = ACCESS_SETTINGS.find((one) => (settings[one] ?? '') !== '');
   if (name === undefined) return;
   throw new UserError({
     kind: 'usage',
     code: 'GONG-E229',
-    what: `${name} is for a cluster that runs already`,
-    why: 'the nodes that Gong starts have no users, and ask for no certificate',
-    fix: 'leave it out, or say where the cluster runs: --endpoints URL,…',
+    what: `${name} applies only to an existing cluster`,
+    why: 'nodes that Gong starts use neither users nor client certificates',
+    fix: "remove the setting, or pass the cluster's addresses: --endpoints URL,…",
   });
 }
 
@@ -85,22 +85,18 @@ function flagsOf(flags: Readonly<Record<string, string | number | boolean>>): re
   return Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
 }
 
-/** etcd's own. */
+/** etcd's default peer port. */
 const PEER_PORT = 2380;
 
-/**
- * etcd dials its peers as Go programs do, by the proxy that the environment names. Whatever gong's own
- * says there must not count: not an exception either.
- */
+/** Go programs use the proxy in the environment. Override any inherited proxy and exceptions. */
 function throughProxy(proxy: string): Readonly<Record<string, string>> {
   return { HTTP_PROXY: proxy, http_proxy: proxy, NO_PROXY: '', no_proxy: '' };
 }
 
 /**
- * Finds etcd on this machine.
+ * Finds etcd on this machine and returns the environment in which the command `etcd` runs it.
  *
- * @returns what the environment of a node needs, so that `etcd` leads to it
- * @throws UserError GONG-E225 where it is not installed
+ * @throws UserError GONG-E225 when etcd is not installed
  */
 export function requireEtcd(version?: string): Readonly<Record<string, string>> {
   const program = programOf('etcd', version);
@@ -114,9 +110,8 @@ export function requireEtcd(version?: string): Readonly<Record<string, string>> 
     kind: 'infrastructure',
     code: 'GONG-E225',
     what: 'etcd is not installed',
-    why: 'no folder of PATH has a program of that name',
+    why: 'there is no etcd in PATH',
     fix:
-      'npx gong target fetch etcd, or apt-get install etcd-server (Debian, Ubuntu), brew install etcd (macOS), ' +
-      'or a release of github.com/etcd-io/etcd; a cluster that runs already: --endpoints URL,…',
+      'run npx gong target fetch etcd, apt-get install etcd-server (Debian, Ubuntu) or brew ' + 'install etcd (macOS), or download a release from github.com/etcd-io/etcd; for an ' + 'existing cluster, pass --endpoints URL,…',
   });
 }

@@ -1,9 +1,9 @@
-/** The nodes that Gong launched, by their names: those that are no members are in no list of etcd's. */
+/** Tracks launched nodes by name, because etcd's member list omits non-members. */
 export class LaunchedNodes {
   readonly #peerUrls = new Map<string, string>();
   readonly #standingBy = new Map<string, string>();
 
-  /** @param peerUrl - where all others reach it: etcd tells a member by it that has not begun yet */
+  /** @param peerUrl - the advertised URL, by which etcd identifies a member that has not started */
   launched(name: string, peerUrl: string): void {
     this.#peerUrls.set(name, peerUrl);
   }
@@ -20,12 +20,12 @@ export class LaunchedNodes {
     return [...this.#peerUrls].find(([, known]) => known === peerUrl)?.[0];
   }
 
-  /** It was seen to stand by, at this URL for clients. */
+  /** Records the client URL at which a node was seen in standby. */
   standsBy(name: string, url: string): void {
     this.#standingBy.set(name, url);
   }
 
-  /** Undefined while it was never seen to stand by. */
+  /** Returns undefined if the node has never been seen in standby. */
   urlOf(name: string): string | undefined {
     return this.#standingBy.get(name);
   }

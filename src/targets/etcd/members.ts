@@ -1,27 +1,27 @@
 import { type Fields, fieldsOf, type Gateway, recordsOf } from './gateway.ts';
 
-/** etcd's members call each other by numbers; people, and histories, by the names they were given. */
+/** Maps etcd's numeric member ids to the node names that histories use. */
 export class MemberNames {
   readonly #names = new Map<string, string>();
 
-  /** Undefined until somebody asked for the member list. */
+  /** Returns undefined until the member list has been loaded. */
   nameOf(id: unknown): string | undefined {
     return typeof id === 'string' ? this.#names.get(id) : undefined;
   }
 
-  /** The latest: who was removed and added again has another one. */
+  /** Returns the latest id, because a member that was removed and added again has a new one. */
   idOf(name: string): string | undefined {
     return [...this.#names].findLast(([, known]) => known === name)?.[0];
   }
 
-  /** Has this node tell them. Its own copy will do: a name does not change. */
+  /** Loads the member list from one node. A stale list is fine, because names never change. */
   async learn(gateway: Gateway, timeoutNs: number): Promise<void> {
     const result = await gateway.ask('/v3/cluster/member/list', {}, timeoutNs);
     if (result.type !== 'answer') return;
     for (const { ID: id, name } of recordsOf(result.answer['members'])) {
-      // A member that was added and has not begun yet has none.
+      // A member that has not started yet has no name.
       if (typeof id !== 'string' || typeof name !== 'string') continue;
-      // Those that are members now come last.
+      // Reinsert the entry, so that current members come last.
       this.#names.delete(id);
       this.#names.set(id, name);
     }

@@ -14,14 +14,13 @@ import { type Fields, Gateway, toBase64 } from './gateway.ts';
 import { makeEtcdTarget } from './index.ts';
 import { headerOf } from './members.ts';
 
-// Generous: a busy machine is no bug.
+// The timeouts allow for a busy machine.
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 
 const [n1, n2, n3] = ['n1', 'n2', 'n3'].map(nodeId) as [NodeId, NodeId, NodeId];
 const target = makeEtcdTarget();
 
-/** Three real members, whose links are cut. */
-describe.runIf(await present('etcd'))('etcd on this machine', () => {
+describe.runIf(await present('etcd'))('a local etcd cluster of three members', () => {
   const directory = mkdtempSync(join(tmpdir(), 'gong-etcd-'));
   const closing = new AsyncDisposableStack();
   let cluster: Cluster;
@@ -33,14 +32,14 @@ describe.runIf(await present('etcd'))('etcd on this machine', () => {
         nodes: 3,
         dataDir: join(directory, 'data'),
         logDir: join(directory, 'logs'),
-        // Who leads is to lead on, also where the disk or the machine has no time for it for a while.
+        // A long election timeout keeps the leader stable on a busy machine.
         settings: { 'etcd.electionTimeout': '3s' },
         clusterId: 'test',
       }),
     );
-    // By that the target learns the members' names.
+    // Probing also loads the members' names into the target.
     await vi.waitFor(async () => expect(await leader()).toBeDefined(), WAIT);
-    // Each of them: one may not have heard yet of who leads, and refuses.
+    // Wait for every node, because a node rejects requests until it knows the leader.
     for (const node of [n1, n2, n3]) {
       await vi.waitFor(async () => {
         expect(await ask(node, 'register', ['read', 'r'])).toMatchObject({ type: 'ok' });
@@ -73,15 +72,15 @@ describe.runIf(await present('etcd'))('etcd on this machine', () => {
     return await client.invoke({ f, key, value }, ns);
   }
 
-  /** What was answered; the second half is false where it was not applied. */
+  /** Returns the operation's value, or 'refused' if it was not applied. */
   async function told(model: string, ...operation: readonly [string, string, Json?]) {
     const completion = await ask(n2, model, operation);
     expect(completion).toMatchObject({ type: 'ok', servedBy: 'n2' });
-    if (completion.type !== 'ok') throw new Error('checked above');
+    if (completion.type !== 'ok') throw new Error('the completion is not ok');
     return completion.applied === false ? 'refused' : completion.value;
   }
 
-  test('objects of Kubernetes are guarded, listed and watched, and end with their lease', async () => {
+  test('Kubernetes objects can be conditionally updated, listed and watched, and end with their lease', async () => {
     const call = (f: string, value: Json = null) => told('kubernetes', f, 'pods', value);
     const revisionOf = async (f: string, value: Json) =>
       ((await call(f, value)) as { readonly revision: number }).revision;
@@ -100,7 +99,7 @@ describe.runIf(await present('etcd'))('etcd on this machine', () => {
     expect(watched).toEqual({ type: 'ok', value: [{ ...objects[0], previous: first }, deleted] });
   });
 
-  test('a register is written, compared and deleted', async () => {
+  test('a register can be written, compared and deleted', async () => {
     expect(await told('cas-register', 'read', 'r')).toBeNull();
     expect(await told('cas-register', 'cas', 'r', [null, 1])).toEqual([null, 1]);
     expect(await told('cas-register', 'cas', 'r', [null, 2])).toBe('refused');
@@ -113,7 +112,7 @@ describe.runIf(await present('etcd'))('etcd on this machine', () => {
   test.each([
     ['list-append', 'append', [[], [9, 10], [9, 10, 2]]],
     ['rw-transactions', 'w', [null, 10, 2]],
-  ])('a transaction of %s writes a key twice and sees its writes', async (model, word, reads) => {
+  ])('a %s transaction can write a key twice and read its own writes', async (model, word, reads) => {
     const write = (value: number): Json => [word, model, value];
     const read = (value: Json = null): Json => ['r', model, value];
     const twice = [write(9), write(10)];
@@ -125,7 +124,7 @@ describe.runIf(await present('etcd'))('etcd on this machine', () => {
     expect(await told(model, 'txn', '', [write(2), read()])).toEqual([write(2), read(reads[2])]);
   });
 
-  test('lists keep their order, sets what they hold, counters their sum', async () => {
+  test('lists preserve order, sets hold distinct elements, and counters hold their sum', async () => {
     for (const element of [3, 1, 3, 2]) await told('append-list', 'append', 'l', element);
     expect(await told('append-list', 'read', 'l')).toEqual([3, 1, 3, 2]);
     for (const element of [3, 1, 3, 'x']) await told('set', 'add', 's', element);
@@ -136,7 +135,7 @@ describe.runIf(await present('etcd'))('etcd on this machine', () => {
     expect(await told('counter', 'read', 'c')).toBe(-6);
   });
 
-  test('transactions compare all, and do all or nothing', async () => {
+  test('a conditional transaction applies all of its operations or none', async () => {
     const write = [
       ['if', 'a', null],
       ['write', 'a', 1],
@@ -158,12 +157,12 @@ describe.runIf(await present('etcd'))('etcd on this machine', () => {
     ]);
   });
 
-  test('a lock has one holder, whose token is good until it is released or has expired', async () => {
+  test('a lock has one holder, whose token is valid until release or expiry', async () => {
     const first = await told('lease-lock', 'acquire', 'm', null);
     expect(await told('lease-lock', 'acquire', 'm', null)).toBe('refused');
     expect(await told('lease-lock', 'release', 'm', Number(first) - 1)).toBe('refused');
     expect(await told('lease-lock', 'renew', 'm', [first, 1_000])).toEqual([first, 1_000]);
-    // With a lease from now on: somebody else gets it without a release.
+    // The renewal attached a lease, so the lock becomes free without a release.
     const second = await vi.waitFor(async () => {
       const token = await told('lease-lock', 'acquire', 'm', null);
       expect(token).not.toBe('refused');
@@ -174,7 +173,7 @@ describe.runIf(await present('etcd'))('etcd on this machine', () => {
     expect(await told('lease-lock', 'release', 'm', second)).toBe(second);
   });
 
-  test('a watcher whose member goes away and comes back goes on behind the last event', async () => {
+  test('a watch resumes after its last event when its member restarts', async () => {
     const options = { readMode: 'linearizable', model: 'append-list', inSessions: false };
     await using client = target.connect(cluster.url(n2), options);
     const watch = () => client.invoke({ f: 'watch', key: 'w', value: null }, 10 * SECOND);
@@ -182,7 +181,7 @@ describe.runIf(await present('etcd'))('etcd on this machine', () => {
     const append = (element: number) => ask(n1, 'append-list', ['append', 'w', element]);
     for (const element of [2, 1]) expect(await append(element)).toMatchObject({ type: 'ok' });
     expect(await watch()).toMatchObject({ type: 'ok', value: [2, 1], servedBy: 'n2' });
-    const processes = defined(cluster.processes, 'they are processes');
+    const processes = defined(cluster.processes, 'the cluster has process control');
     await processes.kill(n2);
     await vi.waitFor(async () => expect(await append(3)).toMatchObject({ type: 'ok' }), WAIT);
     expect(await watch()).toMatchObject({ type: 'fail' });
@@ -190,12 +189,12 @@ describe.runIf(await present('etcd'))('etcd on this machine', () => {
     await vi.waitFor(async () => {
       const { type, ...seen } = await watch();
       expect(type).toBe('ok');
-      // An append that got no answer may stand there as well.
+      // An append that got no response may also be in the list.
       expect(seen).toMatchObject({ value: expect.arrayContaining([2, 1, 3]) as unknown });
     }, WAIT);
   });
 
-  test('a watcher that comes after a compaction tells everything, in order', async () => {
+  test('a watch that starts after a compaction returns all elements in order', async () => {
     const append = (element: number) => told('append-list', 'append', 'z', element);
     for (const element of [3, 1, 2]) await append(element);
     const { revision } = headerOf(await post('/v3/kv/range', { key: toBase64('z') }));
@@ -204,7 +203,7 @@ describe.runIf(await present('etcd'))('etcd on this machine', () => {
     await append(4);
     const whole = { type: 'ok', value: [3, 1, 2, 5, 4] };
     expect(await ask(n2, 'append-list', ['watch', 'z'])).toMatchObject(whole);
-    // Now no event of the list is left, and none was ever there of the other.
+    // Now all events of this list are compacted, and the other list never had any.
     await append(6);
     await post('/v3/kv/compaction', { revision: Number(revision) + 3 });
     expect(await told('append-list', 'watch', 'z')).toEqual([3, 1, 2, 5, 4, 6]);
@@ -218,7 +217,7 @@ describe.runIf(await present('etcd'))('etcd on this machine', () => {
     return result.answer;
   }
 
-  test('a member behind a cut serves what it has to serializable reads, and nobody else', async () => {
+  test('a partitioned member serves only serializable reads', async () => {
     const cutOff = defined(await vi.waitFor(async () => defined(await leader(), ''), WAIT), '');
     const [other = n1] = [n1, n2, n3].filter((node) => node !== cutOff);
     await ask(other, 'register', ['write', 'p', 1]);
@@ -229,7 +228,7 @@ describe.runIf(await present('etcd'))('etcd on this machine', () => {
         { from: cutOff, to: node },
         { from: node, to: cutOff },
       ]);
-    const cut = await defined(cluster.links, 'it has links').cut(links);
+    const cut = await defined(cluster.links, 'the cluster has link proxies').cut(links);
     await vi.waitFor(async () => {
       const written = await ask(other, 'register', ['write', 'p', 2], { ns: 3 * SECOND });
       expect(written).toMatchObject({ type: 'ok' });

@@ -6,11 +6,11 @@ import type { Fields } from './gateway.ts';
 import { FUNCTIONS_KNOWN, type GatewayRequest, MODELS_KNOWN, requestOf } from './requests.ts';
 
 function requestFor(model: string, f: string, value: Json = null): GatewayRequest {
-  const call = defined(callOf(model, { f, key: 'k', value }), `${model} can ${f}`);
-  return defined(requestOf(model, call, { isSerializable: false }), `etcd can ${f}`);
+  const call = defined(callOf(model, { f, key: 'k', value }), `${model} supports ${f}`);
+  return defined(requestOf(model, call, { isSerializable: false }), `etcd supports ${f}`);
 }
 
-/** Keys and values in the clear. */
+/** Decodes the base64 keys and values in a request body. */
 function readable(value: unknown): unknown {
   const text = JSON.stringify(value, (name, its: unknown) =>
     ['key', 'value', 'range_end'].includes(name) && typeof its === 'string'
@@ -27,9 +27,9 @@ function asked(model: string, f: string, value: Json = null): unknown {
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
-/** What a history says when etcd answers so. */
+/** Returns the value that the history records for an etcd response. */
 function answered(model: string, f: string, value: Json, answer: Fields): unknown {
-  const told = defined(requestFor(model, f, value).told(answer), 'the answer says what was done');
+  const told = defined(requestFor(model, f, value).told(answer), 'the response can be parsed');
   const { value: found, applied } = completionOf(
     model,
     { f, key: 'k', value },
@@ -38,7 +38,7 @@ function answered(model: string, f: string, value: Json, answer: Fields): unknow
   return applied === undefined ? found : [found, applied];
 }
 
-test('a register is a key; a compare-and-set is one transaction', () => {
+test('a register maps to a key, and a compare-and-set to one transaction', () => {
   expect(asked('cas-register', 'read')).toEqual(['/v3/kv/range', { key: 'k' }]);
   expect(asked('cas-register', 'write', 5)).toEqual(['/v3/kv/put', { key: 'k', value: '5' }]);
   expect(asked('cas-register', 'write')).toEqual(['/v3/kv/deleterange', { key: 'k' }]);
@@ -55,7 +55,7 @@ test('a register is a key; a compare-and-set is one transaction', () => {
   ]);
 });
 
-test('what etcd leaves out of an answer is absent, false or 0', () => {
+test('fields that etcd omits from a response are read as absent, false or 0', () => {
   expect(answered('cas-register', 'read', null, {})).toBeNull();
   expect(answered('cas-register', 'read', null, { kvs: [{ value: base64('5') }] })).toBe(5);
   expect(answered('cas-register', 'cas', [5, 6], {})).toEqual([[5, 6], false]);
@@ -65,7 +65,7 @@ test('what etcd leaves out of an answer is absent, false or 0', () => {
   expect(answered('append-list', 'read', null, {})).toBeNull();
 });
 
-test('serializable reads say so, within transactions too', () => {
+test('serializable reads set the serializable flag, also within transactions', () => {
   const options = { isSerializable: true };
   const read = defined(callOf('register', { f: 'read', key: 'k', value: null }), 'known');
   const txn = defined(callOf('txn-kv', { f: 'txn', key: 'k', value: [['read', 'a', null]] }), '');
@@ -75,7 +75,7 @@ test('serializable reads say so, within transactions too', () => {
   });
 });
 
-test('each element of a list is a key of its own, and its revision says where it stands', () => {
+test('each list element is a separate key, ordered by create revision', () => {
   expect(asked('append-list', 'append', 3)).toEqual([
     '/v3/kv/put',
     { key: expect.stringMatching(/^k\/.{36}$/) as unknown, value: '3,' },
@@ -89,25 +89,25 @@ test('each element of a list is a key of its own, and its revision says where it
   expect(answered('append-list', 'read', null, { kvs })).toEqual([3, 1, 3]);
 });
 
-test('an element of a set is a key that it names', () => {
+test('each set element is a key named after the element', () => {
   expect(asked('set', 'add', 3)).toEqual(['/v3/kv/put', { key: 'k/3', value: '3' }]);
   const kvs = [{ value: base64('3') }, { value: base64('"x"') }];
   expect(answered('set', 'read', null, { kvs })).toEqual([3, 'x']);
 });
 
-test('a counter is how often its key was put, times the size of its steps', () => {
+test("a counter's value is its key's version times the step", () => {
   const found = { kvs: [{ value: base64('-3'), version: '4' }] };
   expect(answered('counter', 'read', null, found)).toBe(-12);
   const done = [{ response_put: {} }, { response_range: found }];
   expect(answered('counter', 'incr', -3, { succeeded: true, responses: done })).toBe(-12);
   const first = [{ response_txn: { succeeded: true, responses: done } }];
   expect(answered('counter', 'incr', -3, { responses: first })).toBe(-12);
-  // Steps of another size: nothing was put.
+  // An increment with a different step writes nothing.
   const { told } = requestFor('counter', 'incr', 5);
   expect(told({ responses: [{ response_txn: {} }] })).toBeUndefined();
 });
 
-test('a lock is a key with a lease, its token the revision that made it', () => {
+test('a lock is a key with a lease, and its token is the create revision', () => {
   expect(requestFor('lease-lock', 'acquire', 1_200).leaseSeconds).toBe(2);
   expect(requestFor('lease-lock', 'acquire', null).leaseSeconds).toBeUndefined();
   expect(asked('lease-lock', 'acquire', 1_200)).toMatchObject([
@@ -130,7 +130,7 @@ test('a lock is a key with a lease, its token the revision that made it', () => 
   expect(answered('lease-lock', 'acquire', null, {})).toEqual([null, false]);
 });
 
-test('a transaction compares, reads and changes in one request', () => {
+test('a transaction compares, reads and writes in one request', () => {
   const parts = [
     ['if', 'a', 1],
     ['read', 'b', null],
@@ -162,7 +162,7 @@ test('a transaction compares, reads and changes in one request', () => {
   expect(answered('txn-kv', 'txn', parts, {})).toEqual([parts, false]);
 });
 
-test('what would take several requests is not offered', () => {
+test('the etcd target does not support operations that need several requests', () => {
   for (const f of ['enqueue', 'dequeue']) {
     const call = defined(callOf('queue', { f, key: 'k', value: 1 }), 'known');
     expect(requestOf('queue', call, { isSerializable: false })).toBeUndefined();

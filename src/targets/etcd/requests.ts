@@ -8,18 +8,18 @@ import { TRANSACTION_MODELS, transactionRequest } from './transactions.ts';
 type Command = Extract<Call, { type: 'command' }>['command'];
 type Operation = Extract<Command, { type: 'txn' }>['success'][number];
 
-/** What the gateway is sent for one operation: one request, which etcd does as a whole or not at all. */
+/** The single atomic gateway request that implements an operation. */
 export interface GatewayRequest {
   readonly path: string;
-  /** A lease of so many seconds is to be granted before; to the object nothing has happened then. */
+  /** The TTL of a lease that must be granted first. The grant does not affect the object. */
   readonly leaseSeconds?: number;
-  /** @param lease - the id of that lease */
+  /** @param lease - the id of the granted lease */
   readonly body: (lease?: string) => object;
-  /** Undefined where nothing was done, since the key holds what does not fit the operation. */
+  /** Returns undefined if nothing was applied, because the key's value is incompatible. */
   readonly told: (answer: Fields) => Told | undefined;
 }
 
-/** Models of which every operation is one request. */
+/** The models in which each operation is a single etcd request. */
 export const MODELS_KNOWN: readonly string[] = [
   'register',
   'cas-register',
@@ -54,12 +54,9 @@ export const FUNCTIONS_KNOWN: readonly string[] = [
 ];
 
 /**
- * etcd has keys with values, versions and revisions, and transactions that compare them. A key's value is its
- * value; but a set and a list are the keys under a name, one for each element, and a counter is how
- * often its key was put: whoever read a value, changed it and put it back if nobody else had would make
- * several requests of one operation.
- *
- * @returns undefined for what cannot be one request
+ * Maps an operation to one etcd request, or to undefined if that is impossible. A register is a
+ * key. A set or list is a key range with one key per element, and a counter is its key's version. A
+ * read-modify-write loop would need several requests per operation.
  */
 export function requestOf(
   model: string,
@@ -91,9 +88,9 @@ export function requestOf(
   };
 }
 
-/** The keys below a name, and what puts them in the order in which they came. */
+/** Returns the key range with the prefix `name/`. */
 export function under(name: string): object {
-  // '0' is the sign after '/'.
+  // '0' is the character after '/'.
   return { key: toBase64(`${name}/`), range_end: toBase64(`${name}0`) };
 }
 const IN_ORDER = { sort_order: 'ASCEND', sort_target: 'CREATE' };
@@ -116,10 +113,10 @@ function commandRequest(
     case 'incr':
       return model === 'counter' ? increment(command.key, command.by) : undefined;
     case 'set-add':
-      // Once more is the same.
+      // Adding the same element again is idempotent.
       return simply('/v3/kv/put', put(`${command.key}/${command.element}`, command.element));
     case 'append':
-      // A key of its own, whatever else holds the same element; its revision says where it stands.
+      // Each element gets a unique key, and its revision determines its position.
       return simply('/v3/kv/put', put(`${command.key}/${crypto.randomUUID()}`, command.value));
     case 'txn': {
       const { compares, success } = command;
@@ -143,7 +140,7 @@ function commandRequest(
     case 'acquire':
       return {
         ...holding(command.key, { is: absent(command.key), ttlMs: command.ttlMs }),
-        // Greater than all before: the revision in which the key was made.
+        // The fencing token is the revision that created the key, which always increases.
         told: (answer) =>
           answer['succeeded'] === true
             ? { value: numberOf(headerOf(answer)['revision']), applied: true }
@@ -155,7 +152,7 @@ function commandRequest(
     }
     case 'release':
       return conditional([madeIn(command.key, command.token)], [deletion(command.key)]);
-    // The first of several keys cannot be found and deleted in one request; sessions it has none.
+    // etcd cannot find and delete the first key of a range in one request, and has no sessions.
     case 'dequeue':
     case 'enqueue':
     case 'set-remove':
@@ -172,7 +169,7 @@ function simply(path: string, body: object): GatewayRequest {
   return { path, body: () => body, told: () => ({ value: null, applied: true }) };
 }
 
-/** Proto3 leaves out what is false: `succeeded` is absent then. */
+/** Proto3 omits false values, so `succeeded` is absent when the comparison fails. */
 function conditional(compare: readonly object[], success: readonly object[]): GatewayRequest {
   return {
     path: '/v3/kv/txn',
@@ -190,7 +187,7 @@ function deletion(key: string): object {
   return { request_delete_range: { key: toBase64(key) } };
 }
 
-/** Null: absent. */
+/** Compares a key's value, where null means that the key is absent. */
 function holds(key: string, value: string | null): object {
   if (value === null) return absent(key);
   return { key: toBase64(key), target: 'VALUE', result: 'EQUAL', value: toBase64(value) };
@@ -215,8 +212,8 @@ function operationOf(operation: Operation, isSerializable: boolean): object {
 }
 
 /**
- * A key that is there while the lock is held. It lives as long as its lease, or for good without one. To put
- * it again hands it over to the new lease, and leaves the revision in which it was made.
+ * Puts a lock's key, which lives as long as its lease, or forever without one. Putting it again
+ * attaches the new lease and preserves the create revision.
  */
 function holding(
   key: string,
@@ -225,15 +222,15 @@ function holding(
   const isForGood = ttlMs >= EXPIRY_MS_MAX;
   return {
     ...conditional([], []),
-    // In whole seconds, and etcd itself may make it longer.
+    // Lease TTLs are whole seconds, and etcd may extend them.
     ...(isForGood ? {} : { leaseSeconds: Math.ceil(ttlMs / 1000) }),
     body: (lease) => ({ compare: [is], success: [{ request_put: put(key, 'held', lease) }] }),
   };
 }
 
 /**
- * A counter whose increments are all of one size: its key holds the size, and its version says how often it
- * was put. One of another size is refused, and changes nothing.
+ * Increments a counter whose steps are all equal: the value is the step and the version is the
+ * number of increments. A different step is rejected and changes nothing.
  */
 function increment(key: string, by: number): GatewayRequest {
   const count = [{ request_put: put(key, String(by)) }, { request_range: { key: toBase64(key) } }];

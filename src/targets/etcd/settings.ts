@@ -10,7 +10,7 @@ import {
 import { UserError } from '../../lib/user-error.ts';
 import { defineSettings, type RawSettings } from '../define-settings.ts';
 
-/** What people tune of etcd, with units in the names. */
+/** The parsed `--set` values of the etcd target. */
 export interface EtcdTunables {
   readonly heartbeatIntervalNs: number;
   readonly electionTimeoutNs: number;
@@ -18,9 +18,9 @@ export interface EtcdTunables {
   readonly preVote: boolean;
   readonly quotaBytes: number;
   readonly containerVersion: '3.4' | '3.5';
-  /** Empty, as the following, where it is not given. */
+  /** The credential settings are empty strings by default. */
   readonly user: string;
-  /** Paths. */
+  /** The remaining settings are file paths. */
   readonly passwordFile: string;
   readonly cert: string;
   readonly key: string;
@@ -86,18 +86,18 @@ export function parseTunables(settings: RawSettings): EtcdTunables {
   refusePasswords(settings);
   const tunables = parser.parse(settings);
   const { heartbeatIntervalNs, electionTimeoutNs } = tunables;
-  // It counts in whole milliseconds, and refuses to start otherwise.
+  // etcd's flags take whole milliseconds.
   if ([heartbeatIntervalNs, electionTimeoutNs].some((ns) => ns % MILLISECOND !== 0)) {
     throw refused(
-      'etcd takes its times in whole milliseconds',
-      'a part of one would be lost',
+      'etcd timeouts must be whole milliseconds',
+      'a fraction of a millisecond would be lost',
       'for example --set etcd.heartbeatInterval=100ms',
     );
   }
   if (electionTimeoutNs < 5 * heartbeatIntervalNs) {
     throw refused(
       'the election timeout is too short for the heartbeat interval',
-      `etcd wants five times ${formatDuration(heartbeatIntervalNs)} at least, and does not start otherwise`,
+      `etcd does not start unless the timeout is at least five times ${formatDuration(heartbeatIntervalNs)}`,
       'set etcd.electionTimeout to ten times etcd.heartbeatInterval',
     );
   }
@@ -109,14 +109,14 @@ export function resolveSettings(settings: RawSettings): RawSettings {
   return parser.resolve(settings);
 }
 
-/** Where people would put one, as `etcdctl --user NAME:PASSWORD` takes it. The message does not repeat it. */
+/** Rejects a password in the settings, such as `etcd.user=NAME:PASSWORD`, without repeating it. */
 function refusePasswords(settings: RawSettings): void {
   const isInUser = (settings['etcd.user'] ?? '').includes(':');
   if (!isInUser && settings['etcd.password'] === undefined) return;
   throw refused(
-    isInUser ? 'etcd.user holds a password' : 'etcd.password is no setting',
-    'it would stand in the run directory, which is there to be shown to others',
-    'put it into the environment variable ETCDCTL_PASSWORD, or name its file: --set etcd.passwordFile=FILE',
+    isInUser ? 'etcd.user contains a password' : 'etcd.password is not a setting',
+    'settings are saved in the run directory, which is meant to be shared',
+    'put the password in the environment variable ETCDCTL_PASSWORD, or pass --set etcd.passwordFile=FILE',
   );
 }
 

@@ -2,39 +2,41 @@ import { once } from 'node:events';
 import { createServer, get, type IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
 
-/** A node of etcd that may join and leave. */
+/** The argument of `wrapper.ts`, for a node that may join and leave the cluster. */
 export interface KeptNode {
   readonly name: string;
   readonly dataDir: string;
-  /** Where its clients reach it. */
+  /** The address on which the node serves clients. */
   readonly host: string;
   readonly clientPort: number;
-  /** All flags of etcd but those that say whom it begins with. */
+  /** All etcd flags except the `--initial-cluster` ones. */
   readonly flags: readonly string[];
-  /** Whom it founds the cluster with, itself among them, as `--initial-cluster` says it; null: it is added later. */
+  /**
+   * The `--initial-cluster` value for a founding member, or null for a node that is added later.
+   */
   readonly founders: string | null;
-  /** Where it reaches the others, by their names: `http://10.0.0.2:7200`. */
+  /** The URL of each other node by name, such as `http://10.0.0.2:7200`. */
   readonly peers: Readonly<Record<string, string>>;
 }
 
-/** It was added, and is to begin. */
+/** Notifies a standby node that it was added to the cluster and should start etcd. */
 export interface Invitation {
-  /** Its own id, in decimal. */
+  /** The new member's id, in decimal. */
   readonly id: string;
-  /** All members, itself among them, as `--initial-cluster` says it. */
+  /** The `--initial-cluster` value, including the new member. */
   readonly members: string;
 }
 
-/** Where a node that stands by takes its invitation. */
+/** The route on which a standby node receives its invitation. */
 export const JOIN = '/gong/join';
-/** Of its status, beside what every node of etcd tells: its name. */
+/** The status field in which a standby node reports its name. */
 export const STANDS_BY = 'standsBy';
-/** What it answers to everything else. */
+/** A standby node's error for all other requests. */
 export const NO_MEMBER = 'gong: this node is no member';
 
 const ASK_MS_MAX = 2_000;
 
-/** Answers in etcd's place, without doing anything, until the node is invited. */
+/** Serves etcd's client port without performing any request, until the node is invited. */
 export async function standBy(node: KeptNode): Promise<Invitation> {
   const invited = Promise.withResolvers<Invitation>();
   const server = createServer((request, response) => {
@@ -44,13 +46,13 @@ export async function standBy(node: KeptNode): Promise<Invitation> {
         if (invitation !== undefined) invited.resolve(invitation);
       });
     });
-    // Whoever asked is gone, or said what nobody understands.
+    // The client disconnected or sent an invalid request.
     answered.catch(() => response.destroy());
   });
   server.on('error', invited.reject);
   server.listen(node.clientPort, node.host);
   const invitation = await invited.promise;
-  // etcd listens there next.
+  // Free the port for etcd.
   const closed = new Promise((resolve) => server.close(resolve));
   server.closeAllConnections();
   await closed;
@@ -60,7 +62,7 @@ export async function standBy(node: KeptNode): Promise<Invitation> {
 interface Answer {
   readonly status: number;
   readonly body: object;
-  /** Which it accepts. */
+  /** The invitation that this response accepts. */
   readonly invitation?: Invitation;
 }
 
@@ -73,14 +75,14 @@ async function answerTo(node: KeptNode, request: IncomingMessage): Promise<Answe
   const invitation = JSON.parse(asked) as Invitation;
   const unaware = await unawareOf(node, invitation);
   if (unaware.length === 0) return { status: 200, body: {}, invitation };
-  const error = `not known there yet: ${unaware.join(', ')}`;
+  const error = `these members do not know the new member yet: ${unaware.join(', ')}`;
   return { status: 503, body: { error, message: error } };
 }
 
 /**
- * Who of the members does not know of this one yet. etcd asks one of them for the ids of all when it begins.
- * SAFETY: whoever is behind may name the id that this node had before it was removed. With that, and with
- * nothing stored, it would vote again where it has voted.
+ * Returns the members that do not know the new member yet. At startup, etcd fetches all ids from
+ * one of them. SAFETY: a lagging member could return this node's id from before its removal. With
+ * that id and no data, the node could vote twice in one term.
  */
 async function unawareOf(
   { name, peers }: KeptNode,
@@ -94,10 +96,10 @@ async function unawareOf(
     others.map(async (other) => {
       try {
         const asked = get(`${peers[other]}/members`, { signal: AbortSignal.timeout(ASK_MS_MAX) });
-        // What goes wrong once it has begun to answer is told by the answer.
+        // Errors after the response has started are reported by the response stream.
         asked.on('error', () => {});
         const [response]: readonly IncomingMessage[] = await once(asked, 'response');
-        // Ids are numbers there, too large for JSON.parse.
+        // Match the text, because these ids are numbers too large for JSON.parse.
         return response !== undefined && new RegExp(`"id":${id}\\b`).test(await text(response));
       } catch {
         return false;

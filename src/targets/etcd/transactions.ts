@@ -11,11 +11,11 @@ type Operation = Extract<
 export const TRANSACTION_MODELS: readonly string[] = ['list-append', 'rw-transactions'];
 
 /**
- * One transaction of etcd for all reads and writes, in their order.
+ * Builds one etcd transaction for all reads and writes, in order.
  *
- * etcd cannot append, and refuses to put a key twice in one transaction. So a list or a register is
- * a range of keys, and each write puts one of them. Their revisions order the writes of different
- * transactions, and their names those of one. A list is all values in that order, a register the last.
+ * etcd cannot append, and rejects two puts of a key in one transaction. So a list or register is a
+ * key range, and each write puts one key. Revisions order writes across transactions, and key names
+ * order them within one. A list is all values in that order; a register is the last value.
  */
 export function transactionRequest(
   model: string,
@@ -29,7 +29,7 @@ export function transactionRequest(
       const range = { key: toBase64(`${key}/`), range_end: toBase64(`${key}0`) };
       return { request_range: { ...range, serializable: isSerializable } };
     }
-    // The first write of a transaction to a register overwrites the first of earlier ones, and so on.
+    // A transaction's nth write to a register overwrites the nth write of earlier transactions.
     const earlier = operations.slice(0, i).filter((its) => its.key === key && 'value' in its);
     const unique = operation.type === 'append' ? `-${operation.value}` : '';
     const name = `${key}/${String(earlier.length).padStart(3, '0')}${unique}`;
@@ -48,7 +48,7 @@ export function transactionRequest(
   };
 }
 
-/** etcd returns a range in the order of names, and this sort keeps it within one revision. */
+/** etcd returns keys sorted by name, and this stable sort keeps that order within a revision. */
 function valuesInOrder({ response_range: range }: Fields): readonly string[] {
   return recordsOf(fieldsOf(range)?.['kvs'])
     .toSorted((a, b) => numberOf(a['mod_revision']) - numberOf(b['mod_revision']))

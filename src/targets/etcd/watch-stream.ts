@@ -5,18 +5,18 @@ export interface WatchStream {
   /** etcd's `create_request`. */
   readonly request: object;
   readonly headers: Readonly<Record<string, string>>;
-  /** Gets each message, also one that cancels the watch. A message holds whole revisions. */
+  /** Called for each message, including a cancellation. A message never splits a revision. */
   readonly onResult: (result: Fields) => void;
-  /** May be called more than once. The caller then closes the connection. */
+  /** May be called more than once. The caller must close the connection. */
   readonly onEnd: (reason: string) => void;
 }
 
-/** Opens a watch on a connection that does nothing else. */
+/** Opens a watch on a dedicated connection. */
 export function streamWatch(
   connection: Connection,
   { request, headers, onResult, onEnd }: WatchStream,
 ): void {
-  // A line for each message; a message may come in pieces.
+  // Each message is one line, which may arrive in several chunks.
   const decoder = new TextDecoder();
   let rest = '';
   const take = (piece: Uint8Array): void => {
@@ -35,7 +35,7 @@ export function streamWatch(
   const body = JSON.stringify({ create_request: request });
   void connection
     .exchange({ method: 'POST', path: '/v3/watch', headers, body }, Infinity, take)
-    .then((ended) => onEnd(ended.type === 'answer' ? 'the watch was ended' : ended.error));
+    .then((ended) => onEnd(ended.type === 'answer' ? 'the server ended the watch' : ended.error));
 }
 
 function resultOf(line: string): Fields | undefined {

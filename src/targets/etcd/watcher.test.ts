@@ -12,7 +12,10 @@ function put(...revisions: readonly number[]): object {
   return { result: { events } };
 }
 
-/** A node that tells each request this, in pieces of a few bytes; and the revisions that they begin at. */
+/**
+ * Starts a fake node that sends each request its messages in small chunks, and records start
+ * revisions.
+ */
 async function telling(...messages: readonly object[][]) {
   const begins: unknown[] = [];
   const server = await startRudeServer((socket) => {
@@ -39,19 +42,19 @@ async function telling(...messages: readonly object[][]) {
 const revisionsOf = (events: readonly { readonly revision: number }[] | string): unknown =>
   typeof events === 'string' ? events : events.map(({ revision }) => revision);
 
-test('events are kept as they came: twice, and out of order', async () => {
+test('the watcher records duplicate and reordered events exactly as received', async () => {
   const { watcher } = await telling([CREATED, put(3, 5), put(4), put(5), put(9)]);
   const events = await watcher.until(9, 10 * SECOND);
   expect(revisionsOf(events)).toEqual([3, 5, 4, 5, 9]);
   expect(events[0]).toEqual({ revision: 3, value: 'v3' });
 });
 
-test('a lost event is not waited for once a later one has come', async () => {
+test('the watcher stops waiting for a lost event once a later one arrives', async () => {
   const { watcher } = await telling([CREATED, put(3, 9)]);
   expect(revisionsOf(await watcher.until(5, 10 * SECOND))).toEqual([3, 9]);
 });
 
-test('what was cancelled, or dropped, goes on behind the last event when somebody waits again', async () => {
+test('a cancelled or dropped watch resumes after the last event on the next wait', async () => {
   const { watcher, begins } = await telling(
     [CREATED, put(3, 4), { result: { canceled: true } }],
     [],
@@ -63,12 +66,12 @@ test('what was cancelled, or dropped, goes on behind the last event when somebod
   expect(begins).toEqual(['1', '5', '5']);
 });
 
-test('an event that does not come is not waited for beyond the deadline', async () => {
+test('waiting for a watch event ends at the deadline', async () => {
   const { watcher } = await telling([CREATED]);
-  expect(await watcher.until(2, 100 * MILLISECOND)).toBe('no event of revision 2 in time');
+  expect(await watcher.until(2, 100 * MILLISECOND)).toBe('timed out waiting for an event of revision 2');
 });
 
-test('what a compaction took while nobody waited is read, once, and the watch goes on behind it', async () => {
+test('the watcher reads compacted revisions from the store once and then resumes the watch', async () => {
   const compacted = { result: { canceled: true, compact_revision: '8' } };
   const { watcher, begins } = await telling(
     [CREATED, put(3), compacted],
@@ -80,7 +83,7 @@ test('what a compaction took while nobody waited is read, once, and the watch go
   expect(begins).toEqual(['1', { min_mod_revision: 4, max_mod_revision: 7 }, '8']);
 });
 
-test('a cancelled watch says why', async () => {
+test("a cancelled watch reports etcd's reason", async () => {
   const refused = { canceled: true, cancel_reason: 'permission denied' };
   const { watcher } = await telling([{ result: refused }]);
   expect(await watcher.until(1, 10 * SECOND)).toBe('the watch was cancelled: permission denied');

@@ -3,32 +3,30 @@ import { type Access, headersOf, openAccess } from './access.ts';
 import { type Fields, fieldsOf, fromBase64, Gateway, numberOf, recordsOf } from './gateway.ts';
 import { streamWatch } from './watch-stream.ts';
 
-/** Somebody put a key. */
 export interface PutEvent {
   readonly revision: number;
   readonly value: string;
 }
 
 /**
- * Watches a range of keys from its beginning, over a connection of its own, and keeps every event as it
- * came: what is missing, doubled or out of order is for the checker to find. When its connection ends it
- * goes on behind the last event, as soon as somebody waits again.
+ * Watches a key range from the first revision and records events exactly as received, so that the
+ * checker can find missing, duplicate or reordered ones. After a disconnect, the next wait resumes
+ * after the last event.
  *
- * etcd tells no events of revisions that were compacted. What they put is read from the store instead, and the
- * watch begins at the first revision that is still there. That needs keys that are put once and stay: as
- * the elements of lists do.
+ * etcd sends no events for compacted revisions, so their keys are read from the store instead. This
+ * requires keys that are written once and never deleted, such as list elements.
  */
 export class Watcher implements AsyncDisposable {
   readonly #url: string;
   readonly #access: Access;
-  /** As the request names it. */
+  /** The key range, in the request's format. */
   readonly #range: object;
   readonly #events: PutEvent[] = [];
   #lastRevision = 0;
-  /** The first that etcd still tells events of, if it has said so. */
+  /** The first revision that is not compacted, once etcd has reported it. */
   #firstRevision = 0;
   #connection: Connection | undefined;
-  /** Told of every event, and of the end of the connection with its reason. */
+  /** Called after each message, and with a reason when the connection ends. */
   #listener: ((ended?: string) => void) | undefined;
 
   constructor(url: string, range: object, access: Access = openAccess()) {
@@ -38,10 +36,9 @@ export class Watcher implements AsyncDisposable {
   }
 
   /**
-   * Resolves when an event of that revision or a later one has come: with all events so far, or why there
-   * are no more.
+   * Waits for an event at or after `revision`. Returns all events so far, or an error message.
    *
-   * @param deadlineNs - from now
+   * @param deadlineNs - the timeout, relative to now
    */
   async until(revision: number, deadlineNs: number): Promise<readonly PutEvent[] | string> {
     const endMs = performance.now() + deadlineNs / 1e6;
@@ -63,12 +60,12 @@ export class Watcher implements AsyncDisposable {
     await connection?.[Symbol.asyncDispose]();
   }
 
-  /** True when events that were not told yet never will be. */
+  /** True when events that have not been received yet were compacted. */
   get #isCompacted(): boolean {
     return this.#firstRevision > this.#lastRevision + 1;
   }
 
-  /** @returns why it failed, if it did */
+  /** Reads the keys of compacted revisions. Returns an error message on failure. */
   async #readCompacted(deadlineNs: number): Promise<string | undefined> {
     const to = this.#firstRevision - 1;
     const revisions = { min_mod_revision: this.#lastRevision + 1, max_mod_revision: to };
@@ -76,18 +73,18 @@ export class Watcher implements AsyncDisposable {
     await using gateway = new Gateway(this.#url, this.#access);
     const found = await gateway.ask('/v3/kv/range', body, deadlineNs);
     if (found.type !== 'answer') {
-      return `events before revision ${to + 1} were compacted, and what they put was not read: ${found.error}`;
+      return `events before revision ${to + 1} were compacted, and reading their keys failed: ${found.error}`;
     }
     for (const pair of recordsOf(found.answer['kvs'])) this.#keep(pair);
     this.#lastRevision = to;
     return undefined;
   }
 
-  /** As `until`, of what is told over one connection. */
+  /** Like `until`, but does not reconnect. */
   async #next(revision: number, deadlineNs: number): Promise<readonly PutEvent[] | string> {
     const { promise, resolve } = Promise.withResolvers<readonly PutEvent[] | string>();
     const timer = setTimeout(
-      () => resolve(`no event of revision ${revision} in time`),
+      () => resolve(`timed out waiting for an event of revision ${revision}`),
       deadlineNs / 1e6,
     );
     this.#listener = (ended) => {
@@ -124,7 +121,7 @@ export class Watcher implements AsyncDisposable {
   #take(result: Fields): void {
     if (result['canceled'] === true) this.#firstRevision = numberOf(result['compact_revision']);
     for (const event of recordsOf(result['events'])) {
-      // Of a put, which is the type 0, there is none.
+      // Proto3 omits the type of a put event, because its value is 0.
       if (event['type'] !== undefined && event['type'] !== 'PUT') continue;
       this.#keep(fieldsOf(event['kv']) ?? {});
     }

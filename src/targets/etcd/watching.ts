@@ -4,15 +4,15 @@ import { type Fields, type Gateway, numberOf, recordsOf } from './gateway.ts';
 import { under } from './requests.ts';
 import { Watcher } from './watcher.ts';
 
-/** Lists that one client watches at a time: each holds a connection. */
+/** The maximum number of lists that a client watches at once. Each needs a connection. */
 const WATCHERS_MAX = 8;
 
-/** The watchers of one client. */
+/** The watchers of one client, with least-recently-used eviction. */
 export class Watching implements AsyncDisposable {
   readonly #url: string;
   readonly #access: Access;
   readonly #gateway: Gateway;
-  /** By list, whoever was asked for last at the end. */
+  /** Watchers by list, with the most recently used last. */
   readonly #watchers = new Map<string, Watcher>();
 
   constructor(url: string, gateway: Gateway, access: Access) {
@@ -22,11 +22,11 @@ export class Watching implements AsyncDisposable {
   }
 
   /**
-   * What the watcher of a list knows. A watcher is told of everything, but not when that is: so the newest
-   * revision of the list is looked up first, and then its event is waited for. It changes nothing, and where
-   * it fails it tells nothing: that is a `fail`, after which this client goes on, and its watchers with it.
+   * Returns the elements that a list's watcher has received. A watcher cannot know when it is up to
+   * date, so this looks up the list's newest revision and waits for that event. A watch has no side
+   * effects, so any error is a `fail`, which keeps the client and its watchers alive.
    *
-   * @param served - who gave an answer
+   * @param served - extracts the responding node from a response
    */
   async watch(
     key: string,
@@ -46,7 +46,7 @@ export class Watching implements AsyncDisposable {
     const leftNs = Math.max(0, (endMs - performance.now()) * 1e6);
     const events = await this.#watcherOf(key).until(revision, leftNs);
     if (typeof events === 'string') return { type: 'fail', error: events };
-    // Each value is the JSON of an element with a comma behind it, as everywhere in lists.
+    // Each stored value is an element's JSON followed by a comma.
     const text = events.map(({ value }) => value).join('');
     return { type: 'ok', value: JSON.parse(`[${text.slice(0, -1)}]`), ...served(found.answer) };
   }

@@ -5,46 +5,46 @@ import { UserError } from '../../lib/user-error.ts';
 
 const SHAPE = 'see docs/own-store.md';
 
-/** GONG-E143: a member of the file's target is missing or of the wrong type. */
+/** Returns the error for a target member that is missing or has the wrong type. */
 function badMember(file: string, member: string, why: string): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E143',
     what: `${file}: target.${member} ${why}`,
-    why: 'Gong cannot use the target without it',
-    fix: `correct it in the file; ${SHAPE}`,
+    why: 'Gong cannot use the target without a valid value',
+    fix: `correct the member in the target file; ${SHAPE}`,
   });
 }
 
-/** GONG-E143: a member that Gong does not know, and would leave out silently. */
+/** Returns the error for an unknown target member, which would otherwise be ignored silently. */
 function unknownMember(file: string, member: string, known: readonly string[]): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E143',
-    what: `${file}: target.${member} is not known`,
-    why: `it has ${known.join(', ')}; what is misspelt would be left out silently`,
-    fix: `correct its name in the file, or declare it outside of the target; ${SHAPE}`,
+    what: `${file}: target.${member} is not a known member`,
+    why: `the known members are ${known.join(', ')}; a misspelled one would be ignored silently`,
+    fix: `correct the name, or declare it outside the target object; ${SHAPE}`,
   });
 }
 
 type Kind =
-  | 'text'
+  | 'string'
   | 'function'
   | 'boolean'
   | 'list'
   | 'list of regular expressions'
-  | 'list of texts'
+  | 'list of strings'
   | 'object of functions';
 
-/** Every member, what it must be, and whether it may be left out. */
+/** The members of a target definition, with their types and whether they are optional. */
 const MEMBERS: readonly (readonly [
   member: keyof TargetDefinition,
   kind: Kind,
   isOptional: boolean,
 ])[] = [
-  ['name', 'text', true],
-  ['functions', 'list of texts', false],
-  ['readModes', 'list of texts', true],
+  ['name', 'string', true],
+  ['functions', 'list of strings', false],
+  ['readModes', 'list of strings', true],
   ['hasLeader', 'boolean', true],
   ['roles', 'list', true],
   ['answersAlone', 'boolean', true],
@@ -61,7 +61,7 @@ const MEMBERS: readonly (readonly [
 const ADMIN: readonly (keyof TargetAdmin)[] = ['members', 'changeMembers', 'transferLeadership'];
 
 /**
- * What a target file exported, if it is a target.
+ * Validates the export of a target file.
  *
  * @throws UserError (`usage`, GONG-E143) that names the file and the member
  */
@@ -70,16 +70,16 @@ export function asDefinition(file: string, exported: unknown): TargetDefinition 
     throw new UserError({
       kind: 'usage',
       code: 'GONG-E143',
-      what: `${file}: its target is ${exported === null ? 'null' : `a ${typeof exported}`}, no object`,
-      why: 'a target is an object with functions, promises, probe and connect',
-      fix: `export one: export const target = { … }; ${SHAPE}`,
+      what: `${file}: the target is ${exported === null ? 'null' : `a ${typeof exported}`}, not an object`,
+      why: 'a target must be an object with functions, promises, probe and connect',
+      fix: `export an object: export const target = { … }; ${SHAPE}`,
     });
   }
   for (const [member, kind, isOptional] of MEMBERS) {
     const value: unknown = Reflect.get(exported, member);
     if (value === undefined && isOptional) continue;
-    if (value === undefined) throw badMember(file, member, `is missing: it must be a ${kind}`);
-    if (!isOfKind(value, kind)) throw badMember(file, member, `is no ${kind}`);
+    if (value === undefined) throw badMember(file, member, `is missing (expected type: ${kind})`);
+    if (!isOfKind(value, kind)) throw badMember(file, member, `has the wrong type (expected: ${kind})`);
   }
   const known = MEMBERS.map(([member]): string => member);
   const unknown = Object.keys(exported).filter((name) => !known.includes(name));
@@ -98,10 +98,10 @@ const ROLE: readonly (keyof NodeRole)[] = ['name', 'nodes', 'servesClients'];
 function checkRoles(file: string, list: readonly unknown[]): void {
   const roles = list.map((role, i) => asRole(file, `roles[${i}]`, role));
   if (new Set(roles.map(({ name }) => name)).size < roles.length) {
-    throw badMember(file, 'roles', 'has one name twice');
+    throw badMember(file, 'roles', 'contains a duplicate name');
   }
   if (roles.filter(({ nodes }) => nodes === undefined).length !== 1) {
-    throw badMember(file, 'roles', 'needs exactly one role without nodes: it gets all other nodes');
+    throw badMember(file, 'roles', 'must have exactly one role without a nodes count, which gets the remaining nodes');
   }
   if (roles.every(({ servesClients }) => servesClients === false)) {
     throw badMember(file, 'roles', 'has no role that serves clients');
@@ -109,17 +109,17 @@ function checkRoles(file: string, list: readonly unknown[]): void {
 }
 
 function asRole(file: string, member: string, role: unknown): Record<string, unknown> {
-  if (!isRecord(role) || !isOfKind(role['name'], 'text')) {
-    throw badMember(file, member, 'is no object with a name');
+  if (!isRecord(role) || !isOfKind(role['name'], 'string')) {
+    throw badMember(file, member, 'must be an object with a name');
   }
   const strange = Object.keys(role).find((name) => !isOneOf(name, ROLE));
   if (strange !== undefined) throw unknownMember(file, `${member}.${strange}`, ROLE);
   const { nodes = 1, servesClients = true } = role;
   if (!Number.isInteger(nodes) || Number(nodes) < 1) {
-    throw badMember(file, `${member}.nodes`, 'is no whole number above 0');
+    throw badMember(file, `${member}.nodes`, 'must be a positive integer');
   }
   if (typeof servesClients === 'boolean') return role;
-  throw badMember(file, `${member}.servesClients`, 'is no boolean');
+  throw badMember(file, `${member}.servesClients`, 'must be a boolean');
 }
 
 function isOneOf(name: string, known: readonly string[]): boolean {
@@ -132,7 +132,7 @@ function isLiteral(value: object): boolean {
 
 function isOfKind(value: unknown, kind: Kind): boolean {
   switch (kind) {
-    case 'text':
+    case 'string':
       return typeof value === 'string' && value !== '';
     case 'function':
       return typeof value === 'function';
@@ -142,9 +142,9 @@ function isOfKind(value: unknown, kind: Kind): boolean {
       return Array.isArray(value);
     case 'list of regular expressions':
       return Array.isArray(value) && value.every((one) => one instanceof RegExp);
-    case 'list of texts':
+    case 'list of strings':
       return (
-        Array.isArray(value) && value.length > 0 && value.every((one) => isOfKind(one, 'text'))
+        Array.isArray(value) && value.length > 0 && value.every((one) => isOfKind(one, 'string'))
       );
     case 'object of functions':
       return isRecord(value) && Object.values(value).every((one) => isOfKind(one, 'function'));
@@ -153,20 +153,20 @@ function isOfKind(value: unknown, kind: Kind): boolean {
   }
 }
 
-/** Undefined when `value` is no promise of consistency. */
+/** Returns undefined unless the value is a valid consistency guarantee. */
 export function asPromise(value: unknown): ConsistencyPromise | undefined {
   if (!isRecord(value)) return undefined;
   const { consistency, note, models } = value;
-  if (models !== undefined && !isOfKind(models, 'list of texts')) return undefined;
-  const isWeaker = consistency === 'weaker' && isOfKind(note, 'text');
+  if (models !== undefined && !isOfKind(models, 'list of strings')) return undefined;
+  const isWeaker = consistency === 'weaker' && isOfKind(note, 'string');
   return consistency === 'linearizable' || isWeaker ? (value as ConsistencyPromise) : undefined;
 }
 
-/** @returns why `allows` or `weaknesses` of a promise is malformed; undefined if both are valid */
+/** Describes a malformed `allows` or `weaknesses` field. Returns undefined if both are valid. */
 export function findWeaknessProblem(promise: ConsistencyPromise): string | undefined {
   const { consistency, allows, weaknesses = [] }: Record<string, unknown> = { ...promise };
   if (allows !== undefined && consistency === 'linearizable') {
-    return "allows needs consistency: 'weaker'; a linearizable promise may have weaknesses";
+    return "allows requires consistency: 'weaker'; a linearizable guarantee may only have weaknesses";
   }
   if (allows !== undefined && !areKinds(allows)) return `allows ${MUST_BE_KINDS}`;
   if (!Array.isArray(weaknesses)) return 'weaknesses must be an array';
@@ -175,17 +175,17 @@ export function findWeaknessProblem(promise: ConsistencyPromise): string | undef
     if (!isRecord(weakness)) return `${place} must be an object with allows and note`;
     const { allows: kinds, note, faults, needsOldLeader: _, ...rest } = weakness;
     const [unknown] = Object.keys(rest);
-    if (unknown !== undefined) return `${place}.${unknown} is none of allows, note and faults`;
+    if (unknown !== undefined) return `${place}.${unknown} is not a known member (allows, note, faults)`;
     if (!areKinds(kinds)) return `${place}.allows ${MUST_BE_KINDS}`;
-    if (!isOfKind(note, 'text')) return `${place}.note must be a string`;
-    if (faults !== undefined && !isOfKind(faults, 'list of texts')) {
-      return `${place}.faults must be an array of kinds of fault, such as ['kill']`;
+    if (!isOfKind(note, 'string')) return `${place}.note must be a string`;
+    if (faults !== undefined && !isOfKind(faults, 'list of strings')) {
+      return `${place}.faults must be an array of fault kinds, such as ['kill']`;
     }
   }
   return undefined;
 }
 
-const MUST_BE_KINDS = `must be an array of kinds of anomaly: ${ANOMALY_KINDS.join(', ')}`;
+const MUST_BE_KINDS = `must be an array of anomaly kinds: ${ANOMALY_KINDS.join(', ')}`;
 
 function areKinds(value: unknown): boolean {
   return Array.isArray(value) && value.every((name) => ANOMALY_KINDS.some((kind) => kind === name));

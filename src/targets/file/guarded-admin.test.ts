@@ -18,8 +18,8 @@ const changed = (answer: () => unknown) =>
 const transferred = (answer: () => unknown) =>
   guarded({ transferLeadership: answer }).transferLeadership?.('', nodeId('n1'), LIMIT_NS);
 
-test.each([['a change', changed] as const, ['a hand-over', transferred] as const])(
-  'of %s what the file says is passed on, and all else is an unknown outcome',
+test.each([['a membership change', changed] as const, ['a leadership transfer', transferred] as const])(
+  "a target file's valid result for %s is passed on, and any other is an unknown outcome",
   async (_, ask) => {
     expect(await ask(async () => ({ type: 'done', more: 1 }))).toEqual({ type: 'done' });
     const refused = { type: 'refused', error: 'not the leader' };
@@ -37,14 +37,14 @@ test.each([['a change', changed] as const, ['a hand-over', transferred] as const
   },
 );
 
-test('a request that does not come back is given up', async () => {
+test('an admin request that never settles times out with an unknown outcome', async () => {
   expect(await changed(() => new Promise(() => {}))).toMatchObject({
     type: 'unknown',
-    error: expect.stringContaining('did not end within') as unknown,
+    error: expect.stringContaining('timed out') as unknown,
   });
 });
 
-test('members are lists of names; whoever tells something else tells nothing', async () => {
+test('a member list is accepted only if it consists of node names', async () => {
   const told = async (answer: unknown) =>
     guarded({ members: async () => answer }).members?.('', LIMIT_NS);
   expect(await told({ voters: ['n1', 'n2'] })).toEqual({
@@ -62,12 +62,12 @@ test('members are lists of names; whoever tells something else tells nothing', a
   ).toBeUndefined();
 });
 
-test('what the file cannot do is not there', () => {
+test('admin operations that the target file does not define are absent', () => {
   expect(guarded({})).toEqual({});
   expect(Object.keys(guarded({ members: () => undefined }))).toEqual(['members']);
 });
 
-test('an admin of a target file holds what Gong knows, and functions only', () => {
+test("a target file's admin object may contain only known functions", () => {
   const target = {
     functions: ['read'],
     promises: () => ({ consistency: 'linearizable' }),
@@ -76,6 +76,6 @@ test('an admin of a target file holds what Gong knows, and functions only', () =
   };
   const read = (admin: unknown) => () => asDefinition('./mine.ts', { ...target, admin });
   expect(read({ members: () => undefined })).not.toThrow();
-  expect(read({ members: 'n1' })).toThrow('target.admin is no object of functions');
-  expect(read({ member: () => undefined })).toThrow('target.admin.member is not known');
+  expect(read({ members: 'n1' })).toThrow('target.admin has the wrong type');
+  expect(read({ member: () => undefined })).toThrow('target.admin.member');
 });

@@ -7,10 +7,10 @@ import { isRecord } from './definition.ts';
 import { errorText, oneLine, shown } from './error-text.ts';
 import type { UserCode } from './user-code.ts';
 
-/** How much longer than its limit a request may take before it is given up. */
+/** How far an admin request may overrun its timeout before it is abandoned. */
 const GRACE_MS = 250;
 
-/** The admin of a target file, held to the contract: what it does amiss is an outcome that nobody knows. */
+/** Wraps a target file's admin operations, so that any misbehaviour becomes an unknown outcome. */
 export function guardedAdmin(admin: TargetAdmin, code: UserCode): TargetAdmin {
   const within = <T>(timeoutNs: number, act: () => T | Promise<T>): Promise<T> =>
     code.within(timeoutNs / MILLISECOND + GRACE_MS, act);
@@ -55,10 +55,10 @@ async function outcome(ask: () => Promise<unknown>): Promise<AdminOutcome> {
   if ((type === 'refused' || type === 'unknown') && typeof error === 'string') {
     return { type, error };
   }
-  return { type: 'unknown', error: `its admin returned ${oneLine(shown(told))}` };
+  return { type: 'unknown', error: `the target's admin function returned ${oneLine(shown(told))}` };
 }
 
-/** What is no list of names counts as not told; nobody need tell of learners, or of what is left. */
+/** Returns undefined for an invalid result. `outgoing` and `learners` are optional. */
 function membersOf(told: unknown): Members | undefined {
   if (!isRecord(told)) return undefined;
   const { voters, outgoing = [], learners = [] } = told;

@@ -37,7 +37,7 @@ const answering =
   async (invocation: Invocation): Promise<Completion> =>
     clientWith(async () => answer).invoke(invocation, SECOND);
 
-test('what makes sense passes through, and what changes something need not repeat it', async () => {
+test('valid results of a custom client pass through, and writes may omit their value', async () => {
   expect(await answering({ type: 'ok', value: null })(READ)).toEqual({ type: 'ok', value: null });
   expect(await answering({ type: 'ok' })(WRITE)).toEqual({ type: 'ok', value: 5 });
   expect(await answering({ type: 'ok', value: 5, term: 3 })(WRITE)).toEqual({
@@ -63,16 +63,16 @@ test('what makes sense passes through, and what changes something need not repea
 });
 
 test.each<[unknown, Invocation, RegExp]>([
-  [undefined, READ, /the answer to read of k is no object/],
-  [{}, WRITE, /the answer to write 5 of k must have the type/],
+  [undefined, READ, /read of k must be an object/],
+  [{}, WRITE, /write 5 of k must have the type/],
   [{ type: 'okay', value: 1 }, READ, /must have the type/],
-  [{ type: 'ok' }, READ, /must have a value that is JSON/],
-  [{ type: 'ok', value: Number.NaN }, READ, /must have a value that is JSON/],
-  [{ type: 'ok', value: 1n }, READ, /must have a value that is JSON/],
-  [{ type: 'ok', value: [new Date()] }, READ, /must have a value that is JSON/],
-  [{ type: 'ok', value: 6 }, WRITE, /must have the value that was asked for/],
-  [{ type: 'ok' }, CAS, /must say applied/],
-])('the answer %o to %o is no completion, and is told', async (answer, invocation, what) => {
+  [{ type: 'ok' }, READ, /JSON value/],
+  [{ type: 'ok', value: Number.NaN }, READ, /JSON value/],
+  [{ type: 'ok', value: 1n }, READ, /JSON value/],
+  [{ type: 'ok', value: [new Date()] }, READ, /JSON value/],
+  [{ type: 'ok', value: 6 }, WRITE, /value passed to write/],
+  [{ type: 'ok' }, CAS, /applied/],
+])('the result %o of the operation %o is rejected with GONG-E145', async (answer, invocation, what) => {
   await expect(answering(answer)(invocation)).rejects.toMatchObject({
     name: 'UserError',
     kind: 'usage',
@@ -81,7 +81,7 @@ test.each<[unknown, Invocation, RegExp]>([
   });
 });
 
-test('a number that comes back as text is a mistake of the target, not a violation', async () => {
+test('a number that is read back as a string is a target error, not a violation', async () => {
   const { target } = targetWith({
     connect: () => ({
       invoke: async ({ f }): Promise<Answer> =>
@@ -96,11 +96,11 @@ test('a number that comes back as text is a mistake of the target, not a violati
   await client.invoke(WRITE, SECOND);
   await expect(client.invoke(READ, SECOND)).rejects.toMatchObject({
     code: 'GONG-E145',
-    message: expect.stringContaining('has a text for its value'),
+    message: expect.stringContaining('string value'),
   });
 });
 
-test('a rejection is info, a throw as well; what certainly was not sent is fail', async () => {
+test("a custom client's exception completes as info, and a NeverSentError as fail", async () => {
   const rejecting = clientWith(async () => {
     throw new TypeError('x is not a function');
   });
@@ -118,7 +118,7 @@ test('a rejection is info, a throw as well; what certainly was not sent is fail'
   expect(await refused.invoke(WRITE, SECOND)).toEqual({ type: 'fail', error: 'ECONNREFUSED' });
 });
 
-test('a client that does not keep its deadline is given up as info, closed, and connected anew', async () => {
+test('a client that ignores its deadline completes as info, is closed and is reconnected', async () => {
   const closed: number[] = [];
   let connections = 0;
   const { target } = targetWith({
@@ -127,7 +127,7 @@ test('a client that does not keep its deadline is given up as info, closed, and 
       return {
         invoke: ({ f }) =>
           f === 'write' ? new Promise(() => {}) : Promise.resolve({ type: 'ok', value: null }),
-        // Does not come back either.
+        // `close` never settles either.
         close: () => {
           closed.push(id);
           return new Promise(() => {});
@@ -140,7 +140,7 @@ test('a client that does not keep its deadline is given up as info, closed, and 
     model: 'cas-register',
     inSessions: false,
   });
-  // Long enough to connect, on any machine.
+  // The deadline is long enough to connect on any machine.
   expect(await client.invoke(WRITE, 2 * SECOND)).toMatchObject({
     type: 'info',
     error: expect.stringContaining('deadline'),
@@ -152,12 +152,12 @@ test('a client that does not keep its deadline is given up as info, closed, and 
   expect(closed).toEqual([1, 2]);
 });
 
-test('clients that answer at once, always, leave the others their turn', async () => {
+test('a client that always responds immediately does not starve the event loop', async () => {
   for (const answer of [async () => ({ type: 'ok', value: null }), () => Promise.reject(Error())]) {
     const client = clientWith(answer);
     const turns: number[] = [];
     const others = setInterval(() => turns.push(performance.now()), 0);
-    // Where they have none it comes to an end all the same.
+    // End the test even if the event loop is starved.
     const endMs = performance.now() + 30_000;
     while (turns.length === 0 && performance.now() < endMs) await client.invoke(READ, SECOND);
     clearInterval(others);
@@ -165,14 +165,14 @@ test('clients that answer at once, always, leave the others their turn', async (
   }
 });
 
-test('a connection that is refused has sent nothing; a connect that makes no client is told', async () => {
+test('a failed connection completes as fail, and an invalid connect function causes GONG-E144', async () => {
   const open = (connect: () => unknown) =>
     targetWith({ connect: connect as TargetDefinition['connect'] })
       .target.connect('x:', { readMode: 'default', model: 'cas-register', inSessions: false })
       .invoke(WRITE, SECOND / 10);
   expect(await open(() => Promise.reject(new Error('refused')))).toEqual({
     type: 'fail',
-    error: 'not connected: refused',
+    error: 'connection failed: refused',
   });
   expect(await open(() => new Promise(() => {}))).toMatchObject({ type: 'fail' });
   const notCalled = { code: 'GONG-E144', kind: 'usage' };
@@ -184,7 +184,7 @@ test('a connection that is refused has sent nothing; a connect that makes no cli
   ).rejects.toMatchObject({ ...notCalled, message: expect.stringContaining('no such driver') });
 });
 
-test('a probe may throw, hang or answer nonsense: the node does not answer, and why is told', async () => {
+test('a probe that throws, hangs or returns an invalid status is reported as a probe failure', async () => {
   const probing = (probe: () => unknown, hasLeader = false) =>
     targetWith({ probe: probe as TargetDefinition['probe'], hasLeader }).target.probe(
       'x:',
@@ -193,19 +193,19 @@ test('a probe may throw, hang or answer nonsense: the node does not answer, and 
   expect(await probing(async () => ({}))).toEqual({});
   expect(await probing(async () => undefined)).toBeUndefined();
   expect(await probing(() => Promise.reject(new Error('refused')))).toEqual({
-    failure: 'its probe failed: refused',
+    failure: 'the probe failed: refused',
   });
   expect(await probing(() => new Promise(() => {}))).toMatchObject({
-    failure: expect.stringMatching(/in time/),
+    failure: expect.stringMatching(/timed out/),
   });
   expect(await probing(async () => true)).toMatchObject({
     failure: expect.stringMatching(/neither an object/),
   });
   expect(await probing(async () => ({}), true)).toMatchObject({
-    failure: expect.stringMatching(/must tell a role \(leader, .*\) and a term/),
+    failure: expect.stringMatching(/role \(leader, .*\) and a term/),
   });
   expect(await probing(async () => ({ role: 'primary', term: '3' }), true)).toMatchObject({
-    failure: expect.stringContaining('told {"role":"primary","term":"3"}'),
+    failure: expect.stringContaining('{"role":"primary","term":"3"}'),
   });
   expect(await probing(async () => ({ role: 'leader', term: 3, pid: 'x' }), true)).toMatchObject({
     role: 'leader',
@@ -214,7 +214,7 @@ test('a probe may throw, hang or answer nonsense: the node does not answer, and 
   });
 });
 
-test('after an error has escaped, the next probe and the next operation tell it', async () => {
+test('an uncaught error in a target file is reported by the next probe and the next operation', async () => {
   const { code, target } = targetWith({});
   code.noteEscaped(new Error('ECONNRESET'));
   const told = { code: 'GONG-E146', message: expect.stringContaining('ECONNRESET') };
@@ -230,16 +230,16 @@ test('after an error has escaped, the next probe and the next operation tell it'
 test.each<[string, () => unknown, string]>([
   ['an object', () => ({ code: 'EBUSY' }), '{"code":"EBUSY"}'],
   ['an object without a prototype', () => ({ __proto__: null }), '{}'],
-  ['a cycle', () => cycle(), 'an object that cannot be shown'],
+  ['a cycle', () => cycle(), '(unprintable object)'],
   ['an error whose message is an object', () => withMessage({ a: 1 }), '{"a":1}'],
   ['an error without a message', () => new RangeError(), 'RangeError'],
   [
-    'an error for each address of a name',
+    'an error for each address of a host',
     () => new AggregateError([new Error('refused ::1'), new Error('refused 127.0.0.1')]),
     'AggregateError: refused ::1, refused 127.0.0.1',
   ],
 ])(
-  'a client that throws %s is no bug in Gong, and the history says what it was',
+  'a custom client that throws %s completes as info with a description of the value',
   async (_, thrown, error) => {
     const client = clientWith(async () => {
       throw thrown();
@@ -248,7 +248,7 @@ test.each<[string, () => unknown, string]>([
   },
 );
 
-test('of an error as long as a page a history keeps the beginning', async () => {
+test('a very long error message is truncated in the history', async () => {
   const page = `<html>${'x'.repeat(100_000)}`;
   for (const invoke of [
     async () => ({ type: 'info', error: page }),
@@ -276,17 +276,17 @@ const TXN: Invocation = { f: 'txn', value: [APPEND, ['r', 'x', null]] };
 const LISTS = { readMode: 'default', model: 'list-append', inSessions: false };
 
 test.each([
-  [undefined, 'must have all parts'],
-  [[APPEND, ['r', 'y', [1]]], 'changes part 2'],
-  [[APPEND, ['r', 'x', ['1']]], 'must read a list of integers'],
-  [TXN.value, 'must read a list of integers'],
-])('%j is refused as the answer to a transaction', async (value, why) => {
+  [undefined, 'all micro-operations'],
+  [[APPEND, ['r', 'y', [1]]], 'changes micro-operation 2'],
+  [[APPEND, ['r', 'x', ['1']]], 'list of integers'],
+  [TXN.value, 'list of integers'],
+])('the transaction result %j is rejected as invalid', async (value, why) => {
   const invoke = async (): Promise<Answer> => ({ type: 'ok', ...(value && { value }) });
   const { target } = targetWith({ connect: () => ({ invoke }) });
   await expect(target.connect('x:', LISTS).invoke(TXN, SECOND)).rejects.toThrow(why);
 });
 
-test('the store sees the keys of a transaction with their prefix, and the history without', async () => {
+test('transaction keys are prefixed for the store but not in the history', async () => {
   const value = [
     ['append', 'run-x', 1],
     ['r', 'run-x', [1]],
@@ -308,7 +308,7 @@ test('a transaction whose condition did not hold is recorded as not applied', as
   });
 });
 
-test.each(['acquire', 'renew', 'release'])('a refused %s is not recorded as granted', async (f) => {
+test.each(['acquire', 'renew', 'release'])('a declined %s is recorded as not applied', async (f) => {
   const refusing = answering({ type: 'ok', value: null, applied: false });
   expect(await refusing({ f, key: 'k', value: null })).toMatchObject({ applied: false });
 });

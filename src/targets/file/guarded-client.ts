@@ -12,16 +12,16 @@ import { whyNoTransaction } from './transaction-answer.ts';
 
 type Json = Invocation['value'];
 
-/** How much longer than its deadline a client may take before it is given up. */
+/** How far a client may overrun its deadline before it is abandoned. */
 const GRACE_MS = 500;
 const CLOSE_LIMIT_MS = 1_000;
 
-/** These can answer with nothing but what was asked of them. */
+/** Operations whose result value must equal the invoked value. */
 const SETTING = ['write', 'put', 'delete', 'cas'];
-/** Operations of locks, which a store may refuse with `applied: false`. */
+/** Lock operations, which a store may decline with `applied: false`. */
 const REFUSABLE: readonly string[] = ['acquire', 'renew', 'release'];
 
-/** A client of a target file, held to the contract that the harness relies on. */
+/** Wraps a target file's client and enforces the contract that the harness relies on. */
 export class GuardedClient implements Client {
   readonly #code: UserCode;
   readonly #connect: () => ClientDefinition | Promise<ClientDefinition>;
@@ -29,7 +29,7 @@ export class GuardedClient implements Client {
   readonly #model: string;
   #client: ClientDefinition | undefined;
 
-  /** @param connect - called in the middle of the first operation, which it is a part of */
+  /** @param connect - called during the first operation, and counts towards its deadline */
   constructor(
     code: UserCode,
     connect: () => ClientDefinition | Promise<ClientDefinition>,
@@ -43,8 +43,8 @@ export class GuardedClient implements Client {
   }
 
   /**
-   * @throws UserError (`usage`): GONG-E144 `connect` gave no client, GONG-E145 an answer is none,
-   *   GONG-E146 an error escaped earlier
+   * @throws UserError (`usage`): GONG-E144 if `connect` returns no client, GONG-E145 for an invalid
+   *   result, GONG-E146 after an uncaught error in the target file
    */
   async invoke(invocation: Invocation, deadlineNs: number): Promise<Completion> {
     this.#code.throwEscaped();
@@ -56,7 +56,7 @@ export class GuardedClient implements Client {
     const client = this.#client;
     const leftMs = endMs - performance.now();
     if (client === undefined || leftMs <= 0)
-      return { type: 'fail', error: 'no connection in time' };
+      return { type: 'fail', error: 'timed out while connecting' };
     const hasTurned = eventLoopTurn();
     let answer: unknown;
     this.#written.note(invocation.value);
@@ -66,16 +66,16 @@ export class GuardedClient implements Client {
       );
     } catch (error) {
       await this[Symbol.asyncDispose]();
-      // By name: the file may have its own copy of the class.
+      // Compare by name, because the target file may have its own copy of the class.
       if (error instanceof Error && error.name === 'NeverSentError') {
         return { type: 'fail', error: errorText(error) };
       }
       if (error instanceof Overdue) {
-        return { type: 'info', error: 'no answer in time: the client did not keep its deadline' };
+        return { type: 'info', error: 'timed out: the client ignored its deadline' };
       }
       return { type: 'info', error: errorText(error) };
     } finally {
-      // A client that answers without waiting for anything would keep everybody else from running.
+      // Yield to the event loop, or a client that never waits would starve all others.
       if (!hasTurned()) await immediate();
     }
     return this.#completion(invocation, answer);
@@ -88,11 +88,11 @@ export class GuardedClient implements Client {
     try {
       await this.#code.within(CLOSE_LIMIT_MS, () => close(client));
     } catch {
-      // What is wrong with a connection that is given up is nobody's business any more.
+      // Errors from closing an abandoned connection do not matter.
     }
   }
 
-  /** Undefined when there is a client now. What does not connect has certainly sent nothing. */
+  /** Connects, or returns a `fail` completion, because nothing was sent without a connection. */
   async #open(endMs: number): Promise<Completion | undefined> {
     let opening: unknown;
     try {
@@ -106,16 +106,16 @@ export class GuardedClient implements Client {
       client = await this.#code.within(limitMs, () => opening);
     } catch (error) {
       if (error instanceof Overdue) closeLater(this.#code, opening);
-      return { type: 'fail', error: `not connected: ${errorText(error)}` };
+      return { type: 'fail', error: `connection failed: ${errorText(error)}` };
     }
-    if (!isClient(client)) throw this.#badConnect('returned no client: it has no invoke function');
+    if (!isClient(client)) throw this.#badConnect('returned a value without an invoke function');
     this.#client = client;
     return undefined;
   }
 
   #completion(invocation: Invocation, answer: unknown): Completion {
     const bad = (why: string): UserError => this.#badAnswer(invocation, why, answer);
-    if (!isRecord(answer)) throw bad('is no object with a type');
+    if (!isRecord(answer)) throw bad('must be an object with a type');
     const served = servedOf(answer);
     const { type, error } = answer;
     if (type === 'fail' || type === 'info') {
@@ -123,7 +123,7 @@ export class GuardedClient implements Client {
     }
     if (type !== 'ok') throw bad("must have the type 'ok', 'fail' or 'info'");
     const value = this.#value(invocation, answer, bad);
-    // A transaction whose condition did not hold.
+    // The transaction's condition did not hold.
     if (invocation.f === 'txn' && answer['applied'] === false) {
       return hasKeysInParts(invocation)
         ? { type: 'fail', error: 'not applied', ...served }
@@ -138,7 +138,7 @@ export class GuardedClient implements Client {
       return { type, value, applied, ...served };
     if (invocation.f !== 'cas') return { type, value, ...served };
     if (typeof applied !== 'boolean')
-      throw bad('of a cas must say applied: true or applied: false');
+      throw bad('must include applied: true or applied: false');
     return { type, value, ...(applied ? {} : { applied }), ...served };
   }
 
@@ -149,15 +149,15 @@ export class GuardedClient implements Client {
   ): Json {
     if (SETTING.includes(f)) {
       if (answer['value'] === undefined || sameJson(answer['value'], asked)) return asked;
-      throw bad(`of a ${f} must have the value that was asked for, or none`);
+      throw bad(`must have the value passed to ${f}, or no value`);
     }
     if (answer['value'] === undefined && asked !== null) return asked;
     const value = readValue(answer['value']);
     if (value === undefined)
-      throw bad('must have a value that is JSON; null is for what is absent');
+      throw bad('must have a JSON value; use null for an absent key');
     const stranger = this.#written.stranger(value);
     if (stranger !== undefined) {
-      throw bad(`has a ${stranger} for its value, and nothing of that type was ever written`);
+      throw bad(`has a ${stranger} value, but no ${stranger} was ever written`);
     }
     return value;
   }
@@ -167,8 +167,8 @@ export class GuardedClient implements Client {
       kind: 'usage',
       code: 'GONG-E144',
       what: `${this.#code.file}: connect ${why}`,
-      why: 'it must return a client; a node that cannot be reached is for the promise it may return',
-      fix: 'correct connect in the file; see docs/own-store.md',
+      why: 'connect must return a client, or a promise that rejects if the node is unreachable',
+      fix: 'correct connect in the target file; see docs/own-store.md',
       cause,
     });
   }
@@ -179,9 +179,9 @@ export class GuardedClient implements Client {
     return new UserError({
       kind: 'usage',
       code: 'GONG-E145',
-      what: `${this.#code.file}: the answer to ${f}${asked}${of} ${why}`,
-      why: `invoke answered ${oneLine(shown(answer))}`,
-      fix: 'translate what the store answers in invoke; what makes no sense there is { type: "info", error }',
+      what: `${this.#code.file}: the result of ${f}${asked}${of} ${why}`,
+      why: `invoke returned ${oneLine(shown(answer))}`,
+      fix: 'convert the store\'s response in invoke; return { type: "info", error } for an unexpected one',
     });
   }
 }
@@ -189,7 +189,7 @@ export class GuardedClient implements Client {
 let turns = 0;
 let isTurnAwaited = false;
 
-/** A function that tells whether the event loop has turned since. */
+/** Returns a function that reports whether the event loop has run since this call. */
 function eventLoopTurn(): () => boolean {
   const before = turns;
   if (!isTurnAwaited) {
@@ -206,13 +206,13 @@ function isClient(value: unknown): value is ClientDefinition {
   return isRecord(value) && typeof value['invoke'] === 'function';
 }
 
-/** By either of its names, if it has one. */
+/** Closes a client through `close` or `Symbol.asyncDispose`, if it has either. */
 async function close(client: ClientDefinition): Promise<void> {
   if (typeof client.close === 'function') await client.close();
   else await (client as Partial<AsyncDisposable>)[Symbol.asyncDispose]?.();
 }
 
-/** A connection that comes when nobody waits for it any more is closed again. */
+/** Closes a connection that is established after its timeout. */
 function closeLater(code: UserCode, opening: unknown): void {
   void code
     .run(async () => {

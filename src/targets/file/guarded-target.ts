@@ -24,12 +24,12 @@ import { WrittenTypes } from './values.ts';
 
 type Settings = Readonly<Record<string, string>>;
 
-/** How much longer than its limit a probe may take before it is given up. */
+/** How far a probe may overrun its timeout before it is abandoned. */
 const PROBE_GRACE_MS = 250;
 
 export const DEFAULT_READ_MODE = 'default';
 
-/** A target of a target file, held to the contract that the harness relies on. */
+/** Wraps a target file's definition and enforces the contract that the harness relies on. */
 export function guardedTarget(
   definition: TargetDefinition,
   parts: { readonly code: UserCode; readonly name: string },
@@ -40,7 +40,7 @@ export function guardedTarget(
   const places = { here: process.cwd(), folder: path.dirname(path.resolve(code.file)) };
   const missing = new Set<string>();
   const { roles, answersAlone = false } = definition;
-  /** The role of each node that was launched, by its URL. */
+  /** The role of each launched node, by URL. */
   const roleAt = new Map<string, string | undefined>();
   const withRoles = (request: LaunchRequest): LaunchRequest => {
     if (roles === undefined) return request;
@@ -80,7 +80,7 @@ export function guardedTarget(
   };
 }
 
-/** Calls a function of the file that must answer at once. @throws UserError (`usage`, GONG-E144) */
+/** Calls a synchronous function of the target file. @throws UserError (`usage`, GONG-E144) */
 function call<T>(code: UserCode, member: string, act: () => T): T {
   try {
     return code.run(act);
@@ -94,8 +94,8 @@ function misbehaved(code: UserCode, what: string, cause?: unknown): UserError {
     kind: 'usage',
     code: 'GONG-E144',
     what: `${code.file}: ${what}`,
-    why: 'Gong cannot go on without what it was to return',
-    fix: 'correct it in the file; see docs/own-store.md',
+    why: 'Gong cannot continue without a valid return value',
+    fix: 'correct the function in the target file; see docs/own-store.md',
     cause,
   });
 }
@@ -117,7 +117,7 @@ function promisesOf(
   return promise;
 }
 
-/** What it throws is about the settings, not about the file. */
+/** An exception from the file's `resolveSettings` means invalid settings, not a broken file. */
 function resolveSettings(
   definition: TargetDefinition,
   code: UserCode,
@@ -129,9 +129,9 @@ function resolveSettings(
     throw new UserError({
       kind: 'usage',
       code: 'GONG-E148',
-      what: `--set ${first}: ${code.file} has no tunables`,
-      why: 'its target has no resolveSettings',
-      fix: 'leave --set out, or add resolveSettings to the file',
+      what: `--set ${first}: ${code.file} has no settings`,
+      why: 'the target does not define resolveSettings',
+      fix: 'remove --set, or add resolveSettings to the target file',
     });
   }
   let resolved: unknown;
@@ -141,29 +141,29 @@ function resolveSettings(
     throw new UserError({
       kind: 'usage',
       code: 'GONG-E148',
-      what: `${code.file} does not take these settings: ${errorText(error)}`,
-      why: `--set gave ${first === undefined ? 'nothing' : JSON.stringify(settings)}`,
-      fix: 'correct --set, or resolveSettings in the file',
+      what: `${code.file} rejected the settings: ${errorText(error)}`,
+      why: `the values from --set were: ${first === undefined ? 'none' : JSON.stringify(settings)}`,
+      fix: 'correct --set, or resolveSettings in the target file',
       cause: error,
     });
   }
   if (isTexts(resolved)) return resolved;
-  throw misbehaved(code, 'resolveSettings returned no object of texts');
+  throw misbehaved(code, 'resolveSettings must return an object of strings');
 }
 
 function launch(definition: TargetDefinition, code: UserCode, request: LaunchRequest): LaunchSpec {
   const spec: unknown = call(code, 'launch', () => definition.launch?.(request));
-  if (!isRecord(spec)) throw misbehaved(code, 'launch returned no object with a command');
+  if (!isRecord(spec)) throw misbehaved(code, 'launch must return an object with a command');
   const { command, args = [], env = {}, cwd } = spec;
   if (typeof command !== 'string' || command === '') {
     throw misbehaved(code, 'launch returned no command');
   }
   if (!Array.isArray(args) || !args.every((one) => typeof one === 'string')) {
-    throw misbehaved(code, 'launch returned args that are no list of texts');
+    throw misbehaved(code, 'launch must return args as an array of strings');
   }
-  if (!isTexts(env)) throw misbehaved(code, 'launch returned an env that is no object of texts');
+  if (!isTexts(env)) throw misbehaved(code, 'launch must return env as an object of strings');
   if (cwd !== undefined && typeof cwd !== 'string') {
-    throw misbehaved(code, 'launch returned a cwd that is no text');
+    throw misbehaved(code, 'launch must return cwd as a string');
   }
   return { command, args, env, ...(cwd === undefined ? {} : { cwd }) };
 }
@@ -173,10 +173,10 @@ function timeoutOf(definition: TargetDefinition, code: UserCode, settings: Setti
     definition.electionTimeoutNsMax?.(settings),
   );
   if (typeof ns === 'number' && Number.isFinite(ns) && ns > 0) return ns;
-  throw misbehaved(code, 'electionTimeoutNsMax returned no number of nanoseconds above 0');
+  throw misbehaved(code, 'electionTimeoutNsMax must return a positive number of nanoseconds');
 }
 
-/** @throws UserError (`usage`, GONG-E146) when an error has escaped earlier; for nothing else */
+/** @throws UserError (`usage`, GONG-E146) only after an uncaught error in the target file */
 async function probe(
   parts: {
     readonly definition: TargetDefinition;
@@ -195,19 +195,18 @@ async function probe(
       definition.probe(url, timeoutNs, role),
     );
   } catch (error) {
-    if (error instanceof Overdue) return { failure: 'its probe had no answer in time' };
-    return { failure: `its probe failed: ${errorText(error)}` };
+    if (error instanceof Overdue) return { failure: 'the probe timed out' };
+    return { failure: `the probe failed: ${errorText(error)}` };
   }
   if (status === undefined) return undefined;
-  if (!isRecord(status)) return { failure: 'its probe returned neither an object nor undefined' };
+  if (!isRecord(status)) return { failure: 'the probe returned neither an object nor undefined' };
   const read = statusOf(status);
   const isOutsideElections =
     role !== undefined && read.role === undefined && read.term === undefined;
   if (hasLeader && !isOutsideElections && (read.role === undefined || read.term === undefined)) {
     return {
       failure:
-        `its probe told ${oneLine(shown(status))}, and of a target with hasLeader it must tell ` +
-        `a role (${ROLES.join(', ')}) and a term (a number)`,
+        `the probe returned ${oneLine(shown(status))}, but with hasLeader it must return a ` + `role (${ROLES.join(', ')}) and a term (a number)`,
     };
   }
   return read;
@@ -215,7 +214,7 @@ async function probe(
 
 const ROLES = ['leader', 'follower', 'candidate', 'pre-candidate'] as const;
 
-/** What is of another type than it should be counts as not told. */
+/** Treats fields of the wrong type as absent. */
 function statusOf(status: Record<string, unknown>): NodeStatus {
   const text = (name: string): string | undefined => {
     const value = status[name];

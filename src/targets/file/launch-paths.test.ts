@@ -22,14 +22,14 @@ const find = (spec: Partial<LaunchSpec>) =>
     { here: path.join(root, 'here'), folder: path.join(root, 'folder') },
   );
 
-test('arguments are seen from the working directory first, and then from beside the target file', () => {
+test('path arguments are resolved in the working directory first, then next to the target file', () => {
   const { spec, missing } = find({ args: ['./both.js', 'mine.js', './theirs.js', 'theirs.js'] });
   const theirs = path.join(root, 'folder/theirs.js');
   expect(spec.args).toEqual(['./both.js', 'mine.js', theirs, theirs]);
   expect(missing).toEqual([]);
 });
 
-test('what is no path stays as it is', () => {
+test('launch arguments that are not paths stay unchanged', () => {
   const args = [
     'data',
     '--file=theirs.js',
@@ -42,13 +42,13 @@ test('what is no path stays as it is', () => {
   expect(find({ args })).toMatchObject({ spec: { command: 'node', args }, missing: [] });
 });
 
-test('a path that leads nowhere is left to the node, and noted with both places', () => {
+test('a missing path argument is passed on unchanged, with a note that names both directories', () => {
   const { spec, missing } = find({ args: ['./new.db'] });
   expect(spec.args).toEqual(['./new.db']);
-  expect(missing).toEqual([`./new.db is neither in ${root}/here nor in ${root}/folder`]);
+  expect(missing).toEqual([`./new.db exists neither in ${root}/here nor in ${root}/folder`]);
 });
 
-test('the command and cwd are found in the same way', () => {
+test('the command and cwd are resolved like path arguments', () => {
   const { spec } = find({ command: './theirs.js', cwd: 'data', args: ['./mine.js'] });
   expect(spec).toMatchObject({
     command: path.join(root, 'folder/theirs.js'),
@@ -58,7 +58,7 @@ test('the command and cwd are found in the same way', () => {
 });
 
 test.each([{ command: './nobody' }, { cwd: 'nowhere' }])(
-  '%j that is in neither place is refused with both',
+  'a launch with the missing path %j fails with an error that names both directories',
   (spec) => {
     expect(() => find(spec)).toThrow(
       expect.objectContaining({

@@ -3,25 +3,25 @@ import path from 'node:path';
 import type { LaunchSpec } from '../../contracts/target.ts';
 import { UserError } from '../../lib/user-error.ts';
 
-/** Where relative paths of a target file are looked for, in this order. */
+/** The directories in which a target file's relative paths are resolved, in this order. */
 export interface Places {
-  /** Where gong was started. */
+  /** Gong's working directory. */
   readonly here: string;
-  /** The folder of the target file. */
+  /** The directory of the target file. */
   readonly folder: string;
 }
 
 export interface FoundPaths {
   readonly spec: LaunchSpec;
-  /** Paths among its arguments that lead nowhere, each in a sentence: a node may make them itself. */
+  /** A note for each path argument that does not exist. The node may create it itself. */
   readonly missing: readonly string[];
 }
 
 /**
- * A relative path that leads nowhere from where the node runs is taken from the target file's folder, if it
- * leads somewhere there.
+ * Resolves relative paths that do not exist in the node's working directory against the target
+ * file's directory.
  *
- * @throws UserError (`infrastructure`, GONG-E035) when the command or `cwd` is in neither place
+ * @throws UserError (`infrastructure`, GONG-E035) when the command or `cwd` is not found
  */
 export function findPaths(spec: LaunchSpec, places: Places): FoundPaths {
   const { here, folder } = places;
@@ -31,11 +31,11 @@ export function findPaths(spec: LaunchSpec, places: Places): FoundPaths {
     if (!isRelativePath(text) || existsSync(path.resolve(cwd, text))) return text;
     const found = firstOf(places, text);
     if (found === undefined && /^\.\.?[/\\]/.test(text)) {
-      missing.push(`${text} is neither in ${cwd} nor in ${folder}`);
+      missing.push(`${text} exists neither in ${cwd} nor in ${folder}`);
     }
     return found ?? text;
   });
-  // A bare name is for PATH to find.
+  // A bare command name is looked up in PATH.
   const isPath = /[/\\]/.test(spec.command) && !path.isAbsolute(spec.command);
   const command = isPath ? required('command', spec.command, places) : spec.command;
   return { spec: { ...spec, command, args, ...(spec.cwd === undefined ? {} : { cwd }) }, missing };
@@ -47,15 +47,15 @@ function required(what: string, text: string, places: Places): string {
   throw new UserError({
     kind: 'infrastructure',
     code: 'GONG-E035',
-    what: `no node can be started: there is no ${text}`,
+    what: `cannot start the nodes: ${text} does not exist`,
     why: path.isAbsolute(text)
-      ? `it is the ${what} of the target's launch`
-      : `the ${what} of the target's launch is neither in ${places.here} nor in ${places.folder}`,
+      ? `the target's launch function returned this path as ${what}`
+      : `the ${what} from the target's launch function exists neither in ${places.here} nor in ` + `${places.folder}`,
     fix: `correct ${what} in the target file`,
   });
 }
 
-/** No option, and no word without a dot or a slash. */
+/** Excludes options, and arguments that contain neither a dot nor a slash. */
 function isRelativePath(text: string): boolean {
   return /^[^-].*[./\\]|^\.\.?[/\\]/.test(text) && !path.isAbsolute(text);
 }

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { nodeId } from '../../contracts/names.ts';
 import { isTargetFile, loadTargetFile } from './load.ts';
 
-/** A file outside of the project, loaded as gong does. */
+/** Writes a target file outside the project and loads it. */
 async function load(source: string) {
   const directory = mkdtempSync(path.join(tmpdir(), 'gong-target-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
@@ -14,7 +14,7 @@ async function load(source: string) {
   return loadTargetFile(file);
 }
 
-/** In two words: no file of the project says it, not even as a text. */
+/** Split, because the project bans default exports even inside strings. */
 const AS_DEFAULT = ['export', 'default'].join(' ');
 
 const MEMBERS = {
@@ -30,13 +30,13 @@ const literal = (change: Readonly<Record<string, string>> = {}): string =>
     .map(([name, value]) => `${name}: ${value}`)
     .join(', ');
 
-test('paths are told from names', () => {
+test('isTargetFile distinguishes file paths from target names', () => {
   for (const word of ['./x', '/a/b.ts', 'x.ts', 'x.mjs', 'a/b'])
     expect(isTargetFile(word)).toBe(true);
   for (const word of ['raft', 'etcd', 'my-store']) expect(isTargetFile(word)).toBe(false);
 });
 
-test('a target is found under its name or as the default, with defaults for what it leaves out', async () => {
+test('a target loads from the named or default export, with defaults for omitted members', async () => {
   for (const how of ['export const target =', AS_DEFAULT]) {
     const { target } = await load(`${how} { ${literal()} };`);
     expect(target).toMatchObject({
@@ -54,7 +54,7 @@ test('a target is found under its name or as the default, with defaults for what
   }
 });
 
-test('members may be methods of a class that use this', async () => {
+test("a target's members may be class methods that use this", async () => {
   const { target } = await load(`class Mine {
     functions = ['read']; note = 'a cache answers';
     promises() { return { consistency: 'weaker', note: this.note }; }
@@ -71,14 +71,14 @@ test.each<[string, string, string, RegExp]>([
   ['a syntax error', 'export const target = {', 'GONG-E141', /my-store/],
   ['a module that throws', `throw new Error('no licence');`, 'GONG-E141', /my-store/],
   ['a missing dependency', `import 'no-such-driver';`, 'GONG-E141', /my-store/],
-  ['no target', 'export const goal = 1;', 'GONG-E142', /exports no target/],
+  ['a missing target export', 'export const goal = 1;', 'GONG-E142', /exports no target/],
   ['nothing', '', 'GONG-E142', /exports no target/],
-  ['null', 'export const target = null;', 'GONG-E143', /its target is null/],
-  ['no connect', `export const target = { ${literal({ connect: '' })} };`, 'GONG-E143', /connect/],
-  ['no probe', `export const target = { ${literal({ probe: '3' })} };`, 'GONG-E143', /probe/],
-  ['no functions', `${AS_DEFAULT} { ${literal({ functions: '[]' })} };`, 'GONG-E143', /functions/],
-  ['a typing error', `${AS_DEFAULT} { ${literal({ lunch: '() => {}' })} };`, 'GONG-E143', /lunch/],
-])('%s is a usage error that names the file and the member', async (_, source, code, what) => {
+  ['null', 'export const target = null;', 'GONG-E143', /target is null/],
+  ['a missing connect', `export const target = { ${literal({ connect: '' })} };`, 'GONG-E143', /connect/],
+  ['an invalid probe', `export const target = { ${literal({ probe: '3' })} };`, 'GONG-E143', /probe/],
+  ['an empty functions list', `${AS_DEFAULT} { ${literal({ functions: '[]' })} };`, 'GONG-E143', /functions/],
+  ['a misspelled member', `${AS_DEFAULT} { ${literal({ lunch: '() => {}' })} };`, 'GONG-E143', /lunch/],
+])('%s in a target file is a usage error that names the file or member', async (_, source, code, what) => {
   await expect(load(source)).rejects.toMatchObject({
     name: 'UserError',
     kind: 'usage',
@@ -88,19 +88,19 @@ test.each<[string, string, string, RegExp]>([
 });
 
 test.each([
-  [{ roles: `'pd'` }, 'roles is no list'],
-  [{ roles: `['pd']` }, 'roles[0] is no object'],
-  [{ roles: `[{ name: 'a', count: 3 }]` }, 'roles[0].count is not known'],
+  [{ roles: `'pd'` }, 'roles has the wrong type'],
+  [{ roles: `['pd']` }, 'roles[0] must be an object'],
+  [{ roles: `[{ name: 'a', count: 3 }]` }, 'roles[0].count'],
   [{ roles: `[{ name: 'a' }, { name: 'b', nodes: 0 }]` }, 'roles[1].nodes'],
-  [{ roles: `[{ name: 'a' }, { name: 'a', nodes: 1 }]` }, 'one name twice'],
+  [{ roles: `[{ name: 'a' }, { name: 'a', nodes: 1 }]` }, 'duplicate name'],
   [{ roles: `[{ name: 'a' }, { name: 'b' }]` }, 'exactly one role'],
   [{ roles: `[{ name: 'a', servesClients: false }]` }, 'no role that serves'],
-  [{ fatalPatterns: `['panic']` }, 'no list of regular expressions'],
-])('%o is refused', async (change, what) => {
+  [{ fatalPatterns: `['panic']` }, 'list of regular expressions'],
+])('a target definition with %o is rejected', async (change, what) => {
   await expect(load(`export const target = { ${literal(change)} };`)).rejects.toThrow(what);
 });
 
-test('launch and probe are told the roles of the nodes', async () => {
+test("a target's launch and probe functions receive the node roles", async () => {
   const members = literal({
     hasLeader: 'true',
     roles: `[{ name: 'pd', nodes: 1, servesClients: false }, { name: 'kv' }]`,
@@ -113,19 +113,19 @@ test('launch and probe are told the roles of the nodes', async () => {
   const request = { ...place, node: n2, peers: [], initial: [n1, n2], settings: {} };
   expect(target.launch?.(request).env).toEqual({ n1: 'pd', n2: 'kv' });
   expect(await target.probe('http://127.0.0.1:1', 60e9)).toEqual({ id: 'kv' });
-  expect(() => target.launch?.({ ...request, initial: [n2] })).toThrow('too few for the roles');
+  expect(() => target.launch?.({ ...request, initial: [n2] })).toThrow('roles');
 });
 
-test('the error of a module says why, and a file that is not there is told', async () => {
+test("a load error reports the module's error with its line, or that the path is not a file", async () => {
   await expect(load(`\n\nthrow new Error('no licence');`)).rejects.toMatchObject({
     why: 'no licence (line 3)',
   });
   await expect(loadTargetFile('./nowhere.ts')).rejects.toMatchObject({ code: 'GONG-E141' });
-  await expect(loadTargetFile(tmpdir())).rejects.toMatchObject({ why: 'it is no file' });
+  await expect(loadTargetFile(tmpdir())).rejects.toMatchObject({ why: 'the path is not a file' });
 });
 
 test.each(['', '// To be written.\n'])(
-  'a file with nothing in it (%o) exports nothing',
+  'a target file without code (%o) is reported as having no exports',
   async (text) => {
     const directory = mkdtempSync(path.join(tmpdir(), 'gong-target-'));
     onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
@@ -134,19 +134,19 @@ test.each(['', '// To be written.\n'])(
       writeFileSync(file, text);
       await expect(loadTargetFile(file)).rejects.toMatchObject({
         code: 'GONG-E142',
-        why: 'it exports nothing',
+        why: 'the file has no exports',
       });
     }
   },
 );
 
-test('what a member throws or returns amiss is told with its name', async () => {
+test('an exception or invalid result from a target function causes an error that names it', async () => {
   const context = { readMode: 'default', settings: {} };
   const strange = await load(
     `${AS_DEFAULT} { ${literal({
       promises: `() => ({ consistency: 'eventual' })`,
       launch: `() => ({ command: 'x', args: [1] })`,
-      resolveSettings: `() => { throw new Error('x is no tunable'); }`,
+      resolveSettings: `() => { throw new Error('x is no setting'); }`,
       electionTimeoutNsMax: `() => -1`,
     })} };`,
   );
@@ -166,10 +166,10 @@ test('what a member throws or returns amiss is told with its name', async () => 
   };
   expect(() => target.promises(context)).toThrow(told('GONG-E144', 'promises returned'));
   expect(() => target.launch?.(request)).toThrow(told('GONG-E144', 'args'));
-  expect(() => target.resolveSettings({ x: '1' })).toThrow(told('GONG-E148', 'x is no tunable'));
+  expect(() => target.resolveSettings({ x: '1' })).toThrow(told('GONG-E148', 'x is no setting'));
   expect(() => target.electionTimeoutNsMax?.({})).toThrow(
     told('GONG-E144', 'electionTimeoutNsMax'),
   );
   const plain = await load(`${AS_DEFAULT} { ${literal()} };`);
-  expect(() => plain.target.resolveSettings({ x: '1' })).toThrow(told('GONG-E148', 'no tunables'));
+  expect(() => plain.target.resolveSettings({ x: '1' })).toThrow(told('GONG-E148', 'no settings'));
 });

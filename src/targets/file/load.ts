@@ -12,33 +12,32 @@ import { Overdue, UserCode } from './user-code.ts';
 const LOAD_LIMIT_MS = 10_000;
 const KIT_URL = new URL('../kit.ts', import.meta.url).href;
 
-/** `import … from 'gong/target'` finds this Gong's own, wherever the importing file lies. */
+/** Resolves `gong/target` to this installation of Gong, wherever the target file is. */
 const PROVIDED: ReadonlyMap<string, string> = new Map([['gong/target', KIT_URL]]);
 
-/** True for what `--target` takes for a path, and not for the name of a target that comes with Gong. */
+/** Returns whether a `--target` value is a file path instead of a built-in target's name. */
 export function isTargetFile(word: string): boolean {
   return isModulePath(word);
 }
 
 export interface LoadedTarget {
   readonly target: Target;
-  /** The fence around the file's code. */
+  /** The error boundary around the file's code. */
   readonly code: UserCode;
 }
 
 /**
- * Loads `--target ./my-target.ts`: the export `target`, or the default one.
+ * Loads the `target` or default export of a file such as `--target ./my-target.ts`.
  *
- * @param word - as the user wrote it, from the current directory
- * @throws UserError (`usage`): GONG-E141 the file cannot be loaded, GONG-E142 it exports no target,
- *   GONG-E143 a member of it is missing or wrong, GONG-E146 it let an error escape
+ * @throws UserError (`usage`): GONG-E141 load failure, GONG-E142 no target exported, GONG-E143
+ *   invalid member, GONG-E146 uncaught error
  */
 export async function loadTargetFile(word: string): Promise<LoadedTarget> {
   const file = path.resolve(word);
   const found = statSync(file, { throwIfNoEntry: false });
   if (found?.isFile() !== true) {
-    const why = found === undefined ? 'there is no such file (as seen from here)' : 'it is no file';
-    throw notLoaded(word, why, 'name a file that exports a target');
+    const why = found === undefined ? 'the file does not exist (relative to the working directory)' : 'the path is not a file';
+    throw notLoaded(word, why, 'pass a file that exports a target');
   }
   const code = new UserCode(word);
   let loaded: LoadedModule;
@@ -47,9 +46,9 @@ export async function loadTargetFile(word: string): Promise<LoadedTarget> {
   } catch (error) {
     const why =
       error instanceof Overdue
-        ? `it did not come to its end within ${LOAD_LIMIT_MS / 1000} s: it waits for something`
+        ? `loading did not finish within ${LOAD_LIMIT_MS / 1000} s; the module is waiting for something`
         : whereOf(error, file);
-    throw notLoaded(word, why, 'correct the file, or what it imports', error);
+    throw notLoaded(word, why, 'correct the file or its imports', error);
   }
   code.throwEscaped();
   const exported = 'target' in loaded ? loaded['target'] : defaultOf(loaded);
@@ -63,14 +62,14 @@ function notLoaded(word: string, why: string, fix: string, cause?: unknown): Use
   return new UserError({
     kind: 'usage',
     code: 'GONG-E141',
-    what: `the target ${word} cannot be loaded`,
+    what: `cannot load the target ${word}`,
     why,
     fix,
     cause,
   });
 }
 
-/** With the line of the file, where the error has one. */
+/** Formats an error with its line number in the file, if the stack trace has one. */
 function whereOf(error: unknown, file: string): string {
   const text = errorText(error);
   const stack = error instanceof Error ? (error.stack ?? '') : '';
@@ -78,7 +77,7 @@ function whereOf(error: unknown, file: string): string {
   return line === undefined ? text : `${text} (line ${line})`;
 }
 
-/** A file that says nothing may be CommonJS, as Node sees it, and then exports an empty object. */
+/** Node may load a file without exports as CommonJS, whose default export is an empty object. */
 function defaultOf(loaded: Readonly<Record<string, unknown>>): unknown {
   const { default: exported } = loaded;
   const isNothing = 'module.exports' in loaded && isRecord(exported);
@@ -86,7 +85,7 @@ function defaultOf(loaded: Readonly<Record<string, unknown>>): unknown {
 }
 
 function noTarget(word: string, names: readonly string[]): UserError {
-  // Of a module of CommonJS Node adds these.
+  // Node adds these two exports to a CommonJS module.
   const said = names.includes('module.exports')
     ? names.filter((name) => name !== 'module.exports' && name !== 'default')
     : names;
@@ -94,7 +93,7 @@ function noTarget(word: string, names: readonly string[]): UserError {
     kind: 'usage',
     code: 'GONG-E142',
     what: `${word} exports no target`,
-    why: said.length === 0 ? 'it exports nothing' : `it exports ${said.join(', ')}`,
-    fix: 'export it by that name: export const target = { … }; see docs/own-store.md',
+    why: said.length === 0 ? 'the file has no exports' : `the file exports ${said.join(', ')}`,
+    fix: 'add the export: export const target = { … }; see docs/own-store.md',
   });
 }

@@ -2,24 +2,24 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { UserError } from '../../lib/user-error.ts';
 import { errorText } from './error-text.ts';
 
-/** What stands in for Gong's own patience when code of a target file does not come back. */
+/** Thrown when a target file's code does not finish in time. */
 export class Overdue extends Error {
-  override readonly name = 'Overdue';
+  override readonly name = 'TimeoutError';
 }
 
-/** Where we are when code of a target file runs, and all that it started: timers, sockets, promises. */
+/** Identifies the target file whose code is running, including its timers and callbacks. */
 const here = new AsyncLocalStorage<UserCode>();
 
 /**
- * The code of one target file, fenced in: it may throw, hang, let errors escape into the void, or end
- * the process, and none of that may look like a bug in Gong or like a fault of the store.
+ * An error boundary around a target file's code. That code may throw, hang, leave errors uncaught
+ * or exit the process, and none of this may look like a bug in Gong or in the store.
  */
 export class UserCode {
   readonly #file: string;
-  /** The first error that escaped, if any: nobody awaited it, so it is handed on to whoever asks next. */
+  /** The first uncaught error, which is rethrown by the next probe or operation. */
   #escaped: UserError | undefined;
 
-  /** @param file - as the user named it */
+  /** @param file - the path as the user passed it */
   constructor(file: string) {
     this.#file = file;
   }
@@ -32,7 +32,7 @@ export class UserCode {
     return this.#escaped;
   }
 
-  /** @throws the error that escaped, if one did */
+  /** Throws the recorded uncaught error, if there is one. */
   throwEscaped(): void {
     if (this.#escaped !== undefined) throw this.#escaped;
   }
@@ -42,15 +42,15 @@ export class UserCode {
   }
 
   /**
-   * What `act` comes to. Its promise may settle later than the limit, and then belongs to nobody.
+   * Runs `act` with a timeout. A result that arrives later is ignored.
    *
-   * @throws Overdue after `limitMs`; whatever `act` throws
+   * @throws UserCodeTimeoutError after `limitMs`, or the error that `act` throws
    */
   async within<T>(limitMs: number, act: () => T | Promise<T>): Promise<T> {
     const limit = Promise.withResolvers<never>();
-    // Not ended by the end of `act`'s own process: without a timer an endless wait would end gong.
+    // The timer also keeps the process alive while `act` waits forever.
     const timer = setTimeout(() => {
-      limit.reject(new Overdue(`it did not end within ${Math.round(limitMs)} ms`));
+      limit.reject(new Overdue(`timed out after ${Math.round(limitMs)} ms`));
     }, limitMs);
     try {
       const acting = this.run(async () => act());
@@ -60,38 +60,35 @@ export class UserCode {
     }
   }
 
-  /** Takes an error that nobody caught. */
+  /** Records an uncaught error. */
   noteEscaped(error: unknown): void {
     this.#escaped ??= new UserError({
       kind: 'usage',
       code: 'GONG-E146',
-      what: `${this.#file} let an error escape: ${errorText(error)}`,
-      why: 'its code started something that failed, and neither awaited it nor listened for its errors',
+      what: `uncaught error in ${this.#file}: ${errorText(error)}`,
+      why: "the file's code started an operation that failed, and did not await it or handle its errors",
       fix: "await every promise, and add .on('error', …) to every socket and emitter",
       cause: error,
     });
   }
 }
 
-/**
- * Tells whether an error that nobody caught came out of a target file's code; then it is noted there
- * and gong goes on to an orderly end.
- */
+/** Records an uncaught error if a target file's code caused it, and returns whether it did. */
 export function isFromUserCode(error: unknown): boolean {
   const code = here.getStore();
   code?.noteEscaped(error);
   return code !== undefined;
 }
 
-/** To be asked when the process is about to end: an error when code of a target file ended it. */
+/** Call this in an exit handler. Returns an error if a target file's code caused the exit. */
 export function endedTheProcess(): UserError | undefined {
   const code = here.getStore();
   if (code === undefined) return undefined;
   return new UserError({
     kind: 'usage',
     code: 'GONG-E156',
-    what: `${code.file} ended the process`,
-    why: 'its code called process.exit, or something that it uses did',
-    fix: 'throw an error instead: Gong contains it, heals, and judges what was recorded',
+    what: `${code.file} exited the process`,
+    why: "the file's code, or a library that it uses, called process.exit",
+    fix: 'throw an error instead, so that Gong can heal faults and check the recorded history',
   });
 }

@@ -3,10 +3,10 @@ import type { Invocation } from '../../contracts/client.ts';
 
 type Json = Invocation['value'];
 
-/** Deeper than any value of a workload; a cycle is deeper still. */
+/** This exceeds the nesting depth of any workload value, and stops at cycles. */
 const DEPTH_MAX = 100;
 
-/** The value, when it is JSON all the way down and would come back from a file as it is. */
+/** Returns the value if it survives a JSON round trip unchanged, and otherwise undefined. */
 export function readValue(value: unknown, depth = 0): Json | undefined {
   return isJson(value, depth) ? value : undefined;
 }
@@ -25,24 +25,24 @@ export function sameJson(a: unknown, b: Json): boolean {
   return isDeepStrictEqual(a, b);
 }
 
-type TypeName = 'number' | 'text' | 'boolean';
+type TypeName = 'number' | 'string' | 'boolean';
 
 /**
- * Which types of values were ever written. A read of another type is the most common mistake of a
- * target, a number that comes back as its text; recorded, it would be a violation that is none. Of
- * lists and objects it knows nothing: what a workload adds one by one, it may read as a list.
+ * Tracks which primitive types were written. A target that reads a number back as a string would
+ * otherwise cause a false violation. Lists and objects are ignored, because a workload may add
+ * single elements and read them as a list.
  */
 export class WrittenTypes {
   readonly #seen = new Set<TypeName>();
 
-  /** Takes the value of an invocation, and the elements of a list: a `cas` has a pair of values. */
+  /** Records the type of an invoked value, or of its elements, such as the pair of a `cas`. */
   note(value: Json): void {
     if (Array.isArray(value)) for (const one of value) this.note(one);
     const type = typeOf(value);
     if (type !== undefined) this.#seen.add(type);
   }
 
-  /** The value's type, when nothing of that type was written but something else was. */
+  /** Returns the value's type if values were written, but none of this type. */
   stranger(value: Json): TypeName | undefined {
     const type = typeOf(value);
     return this.#seen.size === 0 || type === undefined || this.#seen.has(type) ? undefined : type;
@@ -50,7 +50,7 @@ export class WrittenTypes {
 }
 
 function typeOf(value: Json): TypeName | undefined {
-  if (typeof value === 'string') return 'text';
+  if (typeof value === 'string') return 'string';
   if (typeof value === 'number') return 'number';
   return typeof value === 'boolean' ? 'boolean' : undefined;
 }

@@ -8,11 +8,11 @@ import { answerText, startRudeServer } from '../testing/rude-server.ts';
 import { Connection } from './connection.ts';
 
 const SECOND = 1_000_000_000;
-/** Of whatever ends before: generous, a busy machine is no bug. */
+/** A generous timeout for requests that are expected to finish. */
 const IN_TIME = 60 * SECOND;
 const GET = { method: 'GET', path: '/x' } as const;
 
-test('what is no HTTP is not sent', async () => {
+test('a request with an invalid path or header is never sent', async () => {
   await using server = await startRudeServer(() => {});
   await using connection = new Connection(server.url);
   const requests = [
@@ -28,7 +28,7 @@ test('what is no HTTP is not sent', async () => {
   expect(server.accepted()).toBe(0);
 });
 
-test('headers and a body go as they are given, their length in bytes', async () => {
+test('headers and body are sent as given, with Content-Length in bytes', async () => {
   await using server = await startRudeServer((socket) => {
     socket.on('data', () => socket.write(answerText(200, 'é')));
   });
@@ -42,7 +42,7 @@ test('headers and a body go as they are given, their length in bytes', async () 
   expect(typed.match(/content-type: .*/gi)).toEqual(['content-type: text/plain']);
 });
 
-test('an interim answer is none, and one without a length ends with its connection', async () => {
+test('a 1xx response is skipped, and a response without a length ends when the connection closes', async () => {
   await using server = await startRudeServer((socket) => {
     socket.on('data', () => socket.end('HTTP/1.1 102 X\r\n\r\nHTTP/1.1 200 X\r\n\r\nto the end'));
   });
@@ -54,18 +54,18 @@ test('an interim answer is none, and one without a length ends with its connecti
   expect(server.accepted()).toBe(2);
 });
 
-test('an answer that is no HTTP is no answer', async () => {
+test("a response that is not HTTP leaves the request's outcome unknown", async () => {
   await using server = await startRudeServer((socket) => {
     socket.on('data', () => socket.write('220 mail.example ESMTP\r\n'));
   });
   await using connection = new Connection(server.url);
   expect(await connection.exchange(GET, IN_TIME)).toMatchObject({
     type: 'maybe-sent',
-    error: expect.stringContaining('no HTTP'),
+    error: expect.stringContaining('invalid HTTP'),
   });
 });
 
-test('an answer without an end is taken piece by piece, until the connection is given up', async () => {
+test('a streaming response is delivered in chunks until the connection is closed', async () => {
   await using server = await startRudeServer((socket) => {
     socket.on('data', () => {
       socket.write('HTTP/1.1 200 X\r\ntransfer-encoding: chunked\r\n\r\n2\r\nab\r\n');
@@ -81,10 +81,10 @@ test('an answer without an end is taken piece by piece, until the connection is 
   });
   await taken.promise;
   await connection[Symbol.asyncDispose]();
-  expect(await ended).toEqual({ type: 'maybe-sent', error: 'the connection was given up' });
+  expect(await ended).toEqual({ type: 'maybe-sent', error: 'the client closed the connection' });
 });
 
-test('over TLS nothing is sent to whom this machine does not trust', async () => {
+test('no request is sent to a server with an untrusted TLS certificate', async () => {
   const [cert, key, ca] = ['n1.pem', 'n1.key', 'ca.pem'].map((name) =>
     readFileSync(certificateFile(name), 'utf8'),
   );

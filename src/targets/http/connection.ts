@@ -6,25 +6,24 @@ import type { HttpRequest } from '../../contracts/target.ts';
 import { assert } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 
-/** How one HTTP exchange ended, seen from a client that never repeats a request. */
+/** The result of one HTTP exchange, for a client that never retries. */
 export type Exchange =
   | { readonly type: 'answer'; readonly status: number; readonly body: string }
-  /** Not a byte of the request left this process, and none will. */
+  /** No byte of the request was sent, and none will be. */
   | { readonly type: 'never-sent'; readonly error: string }
-  /** The request was handed to the socket; what became of it is not known. */
+  /** The request was written to the socket, and its outcome is unknown. */
   | { readonly type: 'maybe-sent'; readonly error: string; readonly isClosedByServer?: true };
 
-/** Far more than any value; an answer without an end must not fill the memory until its deadline. */
+/** Far larger than any value. It keeps an endless response from exhausting memory. */
 const BODY_BYTES_MAX = 16 * 2 ** 20;
-/** What would end the path, or the line. */
+/** Matches characters that would end the path or the request line. */
 const NOT_IN_PATH = /[^\x21-\x7e]/;
 
 type Parser = InstanceType<typeof HTTPParser>;
 
-/** Takes the body of an answer piece by piece. */
+/** Receives a response body chunk by chunk. */
 export type TakePiece = (piece: Uint8Array) => void;
 
-/** A request that waits for its answer. */
 interface Asked {
   readonly text: string;
   readonly onData: TakePiece | undefined;
@@ -37,28 +36,30 @@ interface Asked {
 }
 
 /**
- * A server, asked over one socket, one request at a time: no pipelining, no retry, no redirect. The socket
- * is opened when it is needed, and given up after anything but a whole answer.
+ * An HTTP client on one socket, without pipelining, retries or redirects. It connects lazily and
+ * discards the socket after anything but a complete response.
  *
- * On sockets, and not by one of the larger HTTP clients, for two reasons. Whether a request was handed to
- * its socket decides between "certainly not" and "maybe", and here it is seen. And what a client costs is taken
- * away from the store that is measured on the same machine: an exchange takes two thirds of the CPU time
- * that it takes with undici.
+ * It uses raw sockets for two reasons. Whether a request was written to the socket decides between
+ * `fail` and `info`. And client CPU time is taken from the store on the same machine: an exchange
+ * costs two thirds of the CPU time that undici needs.
  */
 export class Connection implements AsyncDisposable {
   readonly #url: URL;
-  /** What follows the path. Names of headers as most write them: some servers put others right first. */
+  /**
+   * The request text after the path. Headers use the conventional case, which some servers parse
+   * faster.
+   */
   readonly #version: string;
   readonly #secureContext: tls.SecureContext | undefined;
   #socket: net.Socket | undefined;
-  /** Of that socket. */
+  /** The response parser of the current socket. */
   #parser: Parser | undefined;
   #asked: Asked | undefined;
 
   /**
-   * @param url - `http:` or `https:`; its path is not used
-   * @param secureContext - certificates for `https:`; by default whom Node trusts, and none of its own
-   * @throws TypeError when it is no URL
+   * @param url - an `http:` or `https:` URL, whose path is ignored
+   * @param secureContext - TLS certificates; by default Node's CAs and no client certificate
+   * @throws TypeError for an invalid URL
    */
   constructor(url: string, secureContext?: tls.SecureContext) {
     this.#url = new URL(url);
@@ -67,10 +68,10 @@ export class Connection implements AsyncDisposable {
   }
 
   /**
-   * One request, one answer. Never rejects.
+   * Sends a request and reads its response. Never rejects.
    *
-   * @param deadlineNs - from now; Infinity for an answer that may have no end
-   * @param onData - takes the body; that of the exchange is empty then
+   * @param deadlineNs - the timeout, relative to now; Infinity for a streaming response
+   * @param onData - receives the body in chunks, in which case the returned body is empty
    */
   exchange(request: HttpRequest, deadlineNs: number, onData?: TakePiece): Promise<Exchange> {
     assert(this.#asked === undefined, 'a connection has one request at a time');
@@ -99,17 +100,17 @@ export class Connection implements AsyncDisposable {
     return promise;
   }
 
-  /** Gives the socket up; a request that is under way ends as it stands. Resolves when it is closed. */
+  /** Closes the socket, which ends any pending request, and resolves once it is closed. */
   async [Symbol.asyncDispose](): Promise<void> {
     const socket = this.#socket;
-    this.#lose('the connection was given up');
+    this.#lose('the client closed the connection');
     if (socket === undefined || socket.closed) return;
     await new Promise<void>((resolve) => void socket.once('close', () => resolve()));
   }
 
   #textOf({ method, path, headers, body }: HttpRequest): string {
     if (!path.startsWith('/') || NOT_IN_PATH.test(path)) {
-      throw new TypeError(`${JSON.stringify(path)} is no path of HTTP`);
+      throw new TypeError(`${JSON.stringify(path)} is not a valid HTTP path`);
     }
     const head = `${method} ${path}${this.#version}${headers === undefined ? '' : linesOf(headers)}`;
     if (body === undefined) return `${head}\r\n`;
@@ -135,16 +136,16 @@ export class Connection implements AsyncDisposable {
     });
     socket.on('data', (chunk: Buffer) => {
       if (!isCurrent()) return;
-      // Whatever nobody asked for must not meet the next request.
-      if (this.#asked === undefined) return this.#lose('an answer that nobody asked for');
+      // Unsolicited data must not be taken for the response to the next request.
+      if (this.#asked === undefined) return this.#lose('unsolicited response');
       const parsed = parser.execute(chunk);
-      if (parsed instanceof Error && isCurrent()) this.#lose(`no HTTP: ${parsed.message}`);
+      if (parsed instanceof Error && isCurrent()) this.#lose(`invalid HTTP response: ${parsed.message}`);
     });
     socket.on('end', () => {
-      // An answer without a length ends here.
+      // A response without a length ends when the connection closes.
       if (isCurrent()) parser.finish();
       if (isCurrent())
-        this.#lose('the other side closed the connection', { isClosedByServer: true });
+        this.#lose('the server closed the connection', { isClosedByServer: true });
     });
     socket.on('error', (error) => {
       if (isCurrent()) this.#lose(reasonOf(error));
@@ -160,7 +161,7 @@ export class Connection implements AsyncDisposable {
     let keepsAlive = false;
     parser[HTTPParser.kOnHeadersComplete] = ({ statusCode, shouldKeepAlive }) => {
       if (this.#socket !== socket) return;
-      if (this.#asked === undefined) return this.#lose('a second answer to one request');
+      if (this.#asked === undefined) return this.#lose('second response to one request');
       this.#asked.status = statusCode;
       keepsAlive = shouldKeepAlive;
     };
@@ -169,7 +170,7 @@ export class Connection implements AsyncDisposable {
     };
     parser[HTTPParser.kOnMessageComplete] = () => {
       const asked = this.#asked;
-      // 1xx: the answer itself is still to come.
+      // After a 1xx response, the final response is still to come.
       if (this.#socket !== socket || asked === undefined || asked.status < 200) return;
       if (!keepsAlive) this.#giveUp();
       const [only = Buffer.alloc(0)] = asked.pieces;
@@ -179,12 +180,12 @@ export class Connection implements AsyncDisposable {
     return parser;
   }
 
-  /** What was asked, if anything was. */
+  /** Writes the pending request, if there is one. */
   #send(socket: net.Socket): void {
     if (this.#asked === undefined) return;
-    // The beginning of a second answer to the last request may have come with the first.
+    // Reset the parser, which may hold the start of a second response to the last request.
     this.#parser?.initialize(HTTPParser.RESPONSE);
-    // From here on everything is "maybe".
+    // From here on, any failure leaves the outcome unknown.
     this.#asked.isSent = true;
     socket.write(this.#asked.text);
   }
@@ -195,7 +196,7 @@ export class Connection implements AsyncDisposable {
     if (asked.onData !== undefined) return asked.onData(piece);
     asked.bytes += piece.length;
     if (asked.bytes <= BODY_BYTES_MAX) asked.pieces.push(piece);
-    else this.#lose(`an answer of more than ${BODY_BYTES_MAX / 2 ** 20} MiB`);
+    else this.#lose(`response larger than ${BODY_BYTES_MAX / 2 ** 20} MiB`);
   }
 
   #lose(error: string, cause?: { readonly isClosedByServer: true }): void {
@@ -219,7 +220,7 @@ export class Connection implements AsyncDisposable {
   }
 }
 
-/** @throws TypeError for what is no header */
+/** @throws TypeError for an invalid header name or value */
 function linesOf(headers: Readonly<Record<string, string>>): string {
   let lines = '';
   for (const [name, value] of Object.entries(headers)) {
@@ -230,7 +231,7 @@ function linesOf(headers: Readonly<Record<string, string>>): string {
   return lines;
 }
 
-/** A name with several addresses, none of which answers, makes an error for each, and one without words. */
+/** When all addresses of a host fail, Node emits an AggregateError with an empty message. */
 function reasonOf(error: Error): string {
   const errors: readonly unknown[] = error instanceof AggregateError ? error.errors : [];
   const reasons = errors.map((one) => (one instanceof Error ? one.message : String(one)));

@@ -34,14 +34,14 @@ test.each([
   ['before', 'info', 0],
   ['during', 'info', -3],
   ['after', 'ok', Infinity],
-])('a write whose connection ends %s the answer is %s, and is sent once', async (_, type, end) => {
+])('a write whose connection closes %s the response completes as %s and is not retried', async (_, type, end) => {
   const answer = answerText(200, '{"header":{"revision":"5"},"succeeded":true}');
   const { server, ask } = await against((socket) => socket.end(answer.slice(0, end)));
   expect(await ask('create', CREATE)).toMatchObject({ type });
   expect(server.seen).toHaveLength(1);
 });
 
-test('a watch stays open between operations, and hands on wrong events unchanged', async () => {
+test('a watch stays open between operations and passes on incorrect events unchanged', async () => {
   const opened = Promise.withResolvers<Socket>();
   const { server, ask } = await against((socket) => {
     socket.write(STREAM + created(5));
@@ -54,7 +54,7 @@ test('a watch stays open between operations, and hands on wrong events unchanged
   expect(server.seen).toHaveLength(1);
 });
 
-test('a watch that breaks returns its whole messages, and the next one resumes after them', async () => {
+test('a broken watch returns its complete messages, and the next watch resumes after them', async () => {
   const { server, ask } = await against(
     (socket) => socket.end(STREAM + created(5) + created(6).slice(0, 30)),
     (socket) => socket.destroy(),
@@ -65,7 +65,7 @@ test('a watch that breaks returns its whole messages, and the next one resumes a
 });
 
 test.each([
-  ['its start', { canceled: true, compact_revision: '9' }],
+  ['its start revision', { canceled: true, compact_revision: '9' }],
   ['a previous version', { events: [{ kv: { ...kv, version: '2', mod_revision: '5' } }] }],
 ])('a watch fails when %s was compacted', async (_, result) => {
   const { ask } = await against((socket) => socket.write(STREAM + chunk(result)));

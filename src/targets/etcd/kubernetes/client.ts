@@ -4,22 +4,22 @@ import { type Fields, fieldsOf, type Gateway, numberOf } from '../gateway.ts';
 import { Informer } from './informer.ts';
 import { requestOf } from './requests.ts';
 
-/** Namespaces that one client watches at a time. Each takes a connection. */
+/** The maximum number of namespaces that a client watches at once. Each needs a connection. */
 const INFORMERS_MAX = 8;
 
 export interface KubernetesParts {
   readonly url: string;
   readonly access: Access;
-  /** The client closes it. */
+  /** The client takes ownership of the gateway and closes it. */
   readonly gateway: Gateway;
   readonly isSerializable: boolean;
   readonly served: (answer: Fields) => Served;
 }
 
-/** Does the operations of the model `kubernetes` on one node of etcd. */
+/** Performs the operations of the `kubernetes` model on one etcd node. */
 export class KubernetesClient implements Client {
   readonly #parts: KubernetesParts;
-  /** By namespace; the one that was used last is at the end. */
+  /** Informers by namespace, with the most recently used last. */
   readonly #informers = new Map<string, Informer>();
 
   constructor(parts: KubernetesParts) {
@@ -39,7 +39,7 @@ export class KubernetesClient implements Client {
     const result = await gateway.ask(path, body, deadlineNs);
     if (result.type === 'answer')
       return { type: 'ok', ...told(result.answer), ...served(result.answer) };
-    // A list changes nothing. After a `fail` the client goes on, and its watches stay open.
+    // A list has no side effects. Reporting `fail` keeps the client and its watches open.
     const isCertain = result.type === 'refused' || invocation.f === 'list';
     return { type: isCertain ? 'fail' : 'info', error: result.error };
   }

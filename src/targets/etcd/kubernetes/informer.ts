@@ -6,18 +6,15 @@ import { under } from '../requests.ts';
 import { streamWatch } from '../watch-stream.ts';
 import { type Stored, storedOf } from './requests.ts';
 
-/** Like etcd's own error it contains "compacted", which makes the workload list again. */
+/** This must contain "compacted", like etcd's own error, to make the workload list again. */
 const COMPACTED = 'the revisions of the watch were compacted';
 
-/**
- * One watch of a namespace, which stays open between operations. It hands on events as they came:
- * whether they are right is for the checker to say.
- */
+/** A namespace watch that stays open between operations. Events are passed on unvalidated. */
 export class Informer implements AsyncDisposable {
   readonly #namespace: string;
   readonly #connection: Connection;
   readonly #events: (Stored & { readonly previous: number })[] = [];
-  /** The revision up to which events were handed on. */
+  /** The revision up to which events have been returned. */
   #position: number;
   #ended: string | undefined;
   #onChange: (() => void) | undefined;
@@ -38,12 +35,14 @@ export class Informer implements AsyncDisposable {
     });
   }
 
-  /** Whether this watch can deliver what follows that revision. */
+  /** Returns whether this watch can deliver the events after the given revision. */
   continues(after: number): boolean {
     return after === this.#position && (this.#ended === undefined || this.#events.length > 0);
   }
 
-  /** Waits for an event of revision `until` or later. Returns the events that came, even if that one did not. */
+  /**
+   * Waits for an event at or after revision `until`. Returns the events so far, even on timeout.
+   */
   async take(until: number, deadlineNs: number): Promise<Completion> {
     const { promise, resolve } = Promise.withResolvers<void>();
     const timer = setTimeout(resolve, deadlineNs / 1e6);
@@ -55,8 +54,8 @@ export class Informer implements AsyncDisposable {
     clearTimeout(timer);
     const events = this.#events.splice(0);
     const last = events.at(-1);
-    // A watch changes nothing. Without events it proves nothing, so it does not count as ok.
-    if (last === undefined) return { type: 'fail', error: this.#ended ?? 'no event in time' };
+    // A watch has no side effects, and without events it proves nothing, so it counts as failed.
+    if (last === undefined) return { type: 'fail', error: this.#ended ?? 'timed out waiting for an event' };
     this.#position = last.mod;
     return { type: 'ok', value: events };
   }
@@ -68,7 +67,7 @@ export class Informer implements AsyncDisposable {
   #receive(result: Fields): void {
     if (this.#ended !== undefined) return;
     const events = recordsOf(result['events']);
-    // etcd leaves out a previous version that was compacted. Only a creation has none anyway.
+    // etcd omits a previous version that was compacted. Otherwise only a creation lacks one.
     const lacksPrevious = ({ kv, prev_kv }: Fields): boolean =>
       fieldsOf(prev_kv) === undefined && numberOf(fieldsOf(kv)?.['version']) !== 1;
     if (numberOf(result['compact_revision']) > 0 || events.some(lacksPrevious)) {

@@ -5,7 +5,7 @@ import { under } from '../requests.ts';
 
 type Json = Invocation['value'];
 
-/** The time to live of a lease that must outlast the run: 30 days. */
+/** The TTL of a lease that must outlast the run: 30 days. */
 const LASTING_SECONDS = 30 * 24 * 3600;
 
 export interface Request {
@@ -21,7 +21,7 @@ export type Stored = {
   readonly lease?: string;
 };
 
-/** The one request that does an operation of the model `kubernetes`, other than a watch. */
+/** Maps an operation of the `kubernetes` model, except a watch, to one request. */
 export function requestOf({ f, key = '', value }: Invocation, serializable: boolean): Request {
   switch (f) {
     case 'list':
@@ -47,7 +47,7 @@ export function requestOf({ f, key = '', value }: Invocation, serializable: bool
   }
 }
 
-/** Compares `mod_revision`, which is 0 for an absent key. If it differs, the object is read instead. */
+/** Writes if `mod_revision` (0 for an absent key) matches, and otherwise reads the object. */
 function guarded(f: string, namespace: string, { name, mod, value, lease }: Fields): Request {
   const key = toBase64(`${namespace}/${String(name)}`);
   const change =
@@ -89,7 +89,7 @@ export function storedOf(namespace: string, { key, value, mod_revision, lease }:
   };
 }
 
-/** A damaged value stays a text, so that the checker finds that nobody wrote it. */
+/** Returns a corrupt value as a string, so that the checker reports it as never written. */
 function decoded(text: string): Json {
   try {
     return (JSON.parse(text) as Json) ?? text;
