@@ -7,39 +7,38 @@ export interface HttpAnswer {
 }
 
 /**
- * Proof that an operation did not happen: nothing of its request left this process, and nothing will.
- * What a target's client throws with this name is recorded as `fail`; anything else as `info`.
+ * Signals that no byte of a request was or will be sent. A client error with this name is recorded
+ * as `fail`; any other error is recorded as `info`.
  */
 export class NeverSentError extends Error {
   override readonly name = 'NeverSentError';
 }
 
-/** One connection to an HTTP server, for one request at a time; it never repeats a request. */
+/** An HTTP client with one connection. It sends one request at a time and never retries. */
 export class HttpClient implements AsyncDisposable {
   readonly #connection: Connection;
-  /** Before the path of each request. */
+  /** The prefix of every request path. */
   readonly #base: string;
 
   /**
-   * @param url - of the server, `http://127.0.0.1:8080`; a path of its own comes before each request's
-   * @throws TypeError when it is no URL of HTTP
+   * @param url - such as `http://127.0.0.1:8080`; its path becomes a prefix of each request path
+   * @throws TypeError unless it is an HTTP or HTTPS URL
    */
   constructor(url: string) {
     const { protocol, pathname } = new URL(url);
     if (protocol !== 'http:' && protocol !== 'https:') {
-      throw new TypeError(`${url} is no URL of HTTP`);
+      throw new TypeError(`${url} is not an HTTP URL`);
     }
     this.#connection = new Connection(url);
     this.#base = pathname.replace(/\/+$/, '');
   }
 
   /**
-   * One request, one answer, whatever its status. The next one after a failure goes over a new
-   * connection.
+   * Sends a request and returns the response, whatever its status. Reconnects after a failure.
    *
-   * @param deadlineNs - how long it may take, in nanoseconds from now
-   * @throws NeverSentError when it was certainly not sent
-   * @throws Error when it may have been: the connection was lost, or no answer came in time
+   * @param deadlineNs - the timeout, in nanoseconds from now
+   * @throws NeverSentError when the request was certainly not sent
+   * @throws Error when it may have been sent: the connection was lost or the response timed out
    */
   async request(request: HttpRequest, deadlineNs: number): Promise<HttpAnswer> {
     const path = `${this.#base}${request.path}`;

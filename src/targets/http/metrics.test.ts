@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { readMetric } from './metrics.ts';
 
-test('a figure is found by its whole name, and is undefined where it is not told', async () => {
+test('readMetric matches the complete metric name and returns undefined for a missing metric', async () => {
   const text = '# HELP syncs_count of the log\nsyncs_count_all 1\nsyncs_count 42\nsyncs{a="b"} 3\n';
   const server = http.createServer((_, response) => response.end(text)).listen(0, '127.0.0.1');
   onTestFinished(() => void server.close());

@@ -1,9 +1,7 @@
 import { Connection } from './connection.ts';
 
 /**
- * One figure without labels that a node shows to Prometheus at `/metrics`.
- *
- * @returns undefined when the node does not tell it within `timeoutNs`
+ * Reads an unlabelled Prometheus metric from `/metrics`. Returns undefined if it is unavailable.
  */
 export async function readMetric(
   url: string,

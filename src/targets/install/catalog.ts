@@ -1,28 +1,25 @@
-/** One version of a program that a target starts on this machine, and the Debian packages that hold it. */
+/** One version of a server program, and the Debian packages that contain it. */
 export interface Program {
-  /** The target that needs it. */
+  /** The target that uses the program. */
   readonly target: string;
-  /** The version as `--from` and `--to` name it: `3.5`. */
+  /** The version as passed to `--from` and `--to`, such as `3.5`. */
   readonly version: string;
-  /** The name of its file, in PATH or in the packages. */
+  /** The executable's file name. */
   readonly command: string;
-  /** The folder of that file in the packages, as a glob; by default `usr/bin`. */
+  /** A glob for the executable's directory in the packages. The default is `usr/bin`. */
   readonly folder?: string;
-  /** True when the target needs more files than this one, so that a program in PATH does not count. */
+  /** True when the target needs other files of the packages, so a copy in PATH is not enough. */
   readonly isOnlyFetched?: boolean;
   readonly packages: readonly string[];
-  /**
-   * With this, the packages that they depend on are fetched too, if their names match. Without it, only
-   * `packages` are.
-   */
+  /** Dependencies whose names match are fetched too. By default, none are. */
   readonly dependencies?: RegExp;
-  /** The release of Debian that they are of. */
+  /** The Debian release that contains the packages. */
   readonly suite: string;
-  /** The program that runs this one. It is fetched with it. */
+  /** The runtime that executes this program, such as Java. It is fetched too. */
   readonly runtime?: Program;
 }
 
-/** Libraries, except large ones that no server here loads. */
+/** Matches library packages, except large ones that none of these servers loads. */
 const LIBRARIES = /^(?!lib(llvm|z3|perl|db5|pam)|.*-perl$)z?lib/;
 
 const JAVA: Program = {
@@ -57,11 +54,11 @@ const ZOOKEEPER = {
   runtime: JAVA,
 };
 
-/** The first version of a target is the one that runs when nobody names one. */
+/** The first entry of each target is its default version. */
 const CATALOG: readonly Program[] = [
   { ...ETCD, version: '3.5', suite: 'trixie' },
   { ...ETCD, version: '3.4', suite: 'bookworm' },
-  // Later releases of Debian have no Consul.
+  // Later Debian releases do not package Consul.
   { target: 'consul', version: '1.8', command: 'consul', packages: ['consul'], suite: 'bullseye' },
   { ...ZOOKEEPER, version: '3.8', suite: 'bookworm' },
   { ...ZOOKEEPER, version: '3.9', suite: 'trixie' },
@@ -113,7 +110,7 @@ const CATALOG: readonly Program[] = [
       'mariadb-server-core',
       'mariadb-client-core',
       'galera-4',
-      // Galera's scripts copy data to a joining node with these.
+      // Galera's state transfer scripts need these tools.
       'rsync',
       'lsof',
     ],
@@ -122,12 +119,12 @@ const CATALOG: readonly Program[] = [
   },
 ];
 
-/** The default version of each program, by its target. */
+/** The default version of each program, by target name. */
 export const PROGRAMS: ReadonlyMap<string, Program> = new Map(
   CATALOG.filter((one) => one === programOf(one.target)).map((one) => [one.target, one]),
 );
 
-/** The versions of a target's program that can be fetched, oldest first. */
+/** Returns the versions of a target's program that can be fetched, oldest first. */
 export function versionsOf(target: string): readonly string[] {
   return CATALOG.filter((one) => one.target === target)
     .map(({ version }) => version)
@@ -135,11 +132,10 @@ export function versionsOf(target: string): readonly string[] {
 }
 
 /**
- * A target's program; undefined when there is none of this version. A named version is never taken from PATH,
- * since that may hold any version.
+ * Looks up a target's program. An explicit version is never taken from PATH, which may hold any.
  */
 export function programOf(target: string, version?: string): Program | undefined {
-  // Redlock is a library: its nodes are servers of Redis.
+  // Redlock is a client library whose nodes are Redis servers.
   const name = target === 'redlock' ? 'redis' : target;
   const all = CATALOG.filter((one) => one.target === name);
   if (version === undefined) return all[0];

@@ -3,13 +3,12 @@ import path from 'node:path';
 import type { LaunchSpec } from '../../contracts/target.ts';
 import { UserError } from '../../lib/user-error.ts';
 
-/** Node searches these folders when the environment has no PATH. */
+/** Node searches these directories when the environment has no PATH. */
 const DEFAULT_PATH = '/usr/bin:/bin';
 
 /**
- * Finds the executable that a launch would start, using the launch's own PATH and working directory.
+ * Returns the absolute path of a launch's executable, using its own PATH and working directory.
  *
- * @returns its absolute path
  * @throws UserError (`infrastructure`, GONG-E035) when there is none
  */
 export function requireCommand({ command, cwd = '.', env }: LaunchSpec): string {
@@ -21,11 +20,11 @@ export function requireCommand({ command, cwd = '.', env }: LaunchSpec): string 
   throw new UserError({
     kind: 'infrastructure',
     code: 'GONG-E035',
-    what: `no node can be started: the program ${command} was not found`,
+    what: `cannot start the nodes: the program ${command} was not found`,
     why: isPath
       ? 'the file does not exist or is not executable'
-      : 'no folder of PATH has an executable file of that name',
-    fix: "install the program, or correct the command in the target's launch",
+      : 'PATH contains no executable with that name',
+    fix: "install the program, or correct the command in the target's launch function",
   });
 }
 

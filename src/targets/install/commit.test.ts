@@ -5,7 +5,7 @@ import path from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { programOfCommit } from './commit.ts';
 
-/** A clone whose program prints "old" in its only commit, and "new" now. */
+/** Creates a repository whose program prints "old" in the commit and "new" in the working tree. */
 function clone(): string {
   const cwd = mkdtempSync(path.join(tmpdir(), 'gong-commit-'));
   vi.stubEnv('XDG_CACHE_HOME', path.join(cwd, 'cache'));
@@ -23,12 +23,12 @@ function clone(): string {
   return entry;
 }
 
-test('a program is built from the commit, not from the files of the clone', async () => {
+test('a program is built from the commit, not from the working tree', async () => {
   const built = await programOfCommit({ entry: clone(), commit: 'HEAD' });
   expect(execFileSync(process.execPath, [built], { encoding: 'utf8' })).toBe('old\n');
 });
 
-test.each(['1234567', '--all'])('%s is refused, since it names no commit', async (commit) => {
+test.each(['1234567', '--all'])('the invalid commit %s is rejected', async (commit) => {
   await expect(programOfCommit({ entry: clone(), commit })).rejects.toMatchObject({
     code: 'GONG-E522',
     why: 'the clone has no such commit',

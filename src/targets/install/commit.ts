@@ -9,12 +9,11 @@ import type { FetchOptions } from './fetch.ts';
 import { programsCache } from './find.ts';
 
 /**
- * Builds one of Gong's own programs as it was in a commit, as one file in the user's cache. It gets the npm
- * packages that are installed now.
+ * Bundles one of Gong's programs from a Git commit into the user's cache, using the currently
+ * installed npm packages. Returns the path of the bundle.
  *
  * @param entry - the program's source file in a clone
- * @returns the file for Node to run
- * @throws UserError (`usage`, GONG-E522) outside of a clone, and for a commit that does not have the program
+ * @throws UserError (`usage`, GONG-E522) outside a clone, or if the commit lacks the program
  */
 export async function programOfCommit(
   { entry, commit }: { readonly entry: string; readonly commit: string },
@@ -40,7 +39,7 @@ export async function programOfCommit(
   }
 }
 
-/** Finds the clone, the program's path in it, and the full name of the commit. */
+/** Finds the clone's root, the program's path in it, and the commit's full hash. */
 async function locate(entry: string, commit: string) {
   const git = async (why: string, ...args: readonly string[]): Promise<string> => {
     try {
@@ -49,18 +48,18 @@ async function locate(entry: string, commit: string) {
       throw new UserError({
         kind: 'usage',
         code: 'GONG-E522',
-        what: `the node of commit ${commit} cannot be built`,
+        what: `cannot build the Raft node of commit ${commit}`,
         why,
-        fix: 'name a commit of Gong, and run from a clone with its whole history (git fetch --unshallow)',
+        fix: 'pass a commit of Gong, and run from a clone with full history (git fetch --unshallow)',
         cause,
       });
     }
   };
-  const noClone = 'this Gong does not run from a clone, or git is not installed';
+  const noClone = 'Gong is not running from a Git clone, or git is not installed';
   const source = await git(noClone, 'ls-files', '--full-name', '--error-unmatch', entry);
   const root = await git(noClone, 'rev-parse', '--show-toplevel');
   const named = ['--verify', '--end-of-options', `${commit}^{commit}`];
   const hash = await git('the clone has no such commit', 'rev-parse', ...named);
-  await git(`that commit has no ${source}`, 'cat-file', '-e', `${hash}:${source}`);
+  await git(`the commit does not contain ${source}`, 'cat-file', '-e', `${hash}:${source}`);
   return { root, source, hash };
 }

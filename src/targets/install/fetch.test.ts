@@ -34,7 +34,7 @@ function program(name: string, script: string): void {
   chmodSync(file, 0o755);
 }
 
-/** Stands in for Debian's tools: nothing is asked of a network. */
+/** Installs fake Debian tools that never use the network. */
 function fakeDebian(update: string = ''): void {
   program(
     'apt-get',
@@ -53,14 +53,14 @@ function fakeDebian(update: string = ''): void {
 
 const asked = (): readonly string[] => readFileSync(`${place}/asked`, 'utf8').trim().split('\n');
 
-test('a program in PATH is taken as it is, and nothing is fetched', async () => {
+test('a program in PATH is used without fetching anything', async () => {
   program(STORE.command, '');
   const file = path.join(place, 'bin', STORE.command);
   expect(await fetchProgram(STORE)).toBe(file);
   expect(findProgram(STORE)).toEqual({ file, env: {}, isFetched: false });
 });
 
-test('a target whose program is missing says how to fetch it', () => {
+test('a missing program causes an error that explains how to fetch it', () => {
   vi.stubEnv('PATH', '');
   expect(() => requireProgram('consul')).toThrow(
     expect.objectContaining({
@@ -70,8 +70,8 @@ test('a target whose program is missing says how to fetch it', () => {
   );
 });
 
-describe.runIf((await debianMirror()) !== undefined)('on a machine with Debian packages', () => {
-  test('packages are unpacked into the cache, once, and nothing else is left', async () => {
+describe.runIf((await debianMirror()) !== undefined)('on a machine with a Debian mirror', () => {
+  test('packages are unpacked into the cache once, without leaving temporary files', async () => {
     fakeDebian();
     const file = await fetchProgram(STORE);
     expect(file).toBe(
@@ -87,11 +87,11 @@ describe.runIf((await debianMirror()) !== undefined)('on a machine with Debian p
       root: directoryOf(STORE),
     });
     expect(await fetchProgram(STORE)).toBe(file);
-    expect(asked(), 'the second call asks nobody').toHaveLength(2);
+    expect(asked(), 'the second call does not run apt-get').toHaveLength(2);
     expect(await readdir(path.dirname(directoryOf(STORE)))).toEqual(['store-bullseye']);
   });
 
-  test("a release that the mirror has given up is taken from Debian's archive", async () => {
+  test("a release that the mirror no longer has is fetched from Debian's archive", async () => {
     fakeDebian(`[ -e ${place}/once ] || {
       touch ${place}/once
       echo "E: The repository 'x bullseye Release' does not have a Release file." >&2; exit 100
@@ -102,14 +102,14 @@ describe.runIf((await debianMirror()) !== undefined)('on a machine with Debian p
     expect(said[1]).toContain('from http://archive.debian.org/debian');
   });
 
-  test('a package that cannot be had is an error with its reason, and leaves nothing', async () => {
+  test("a failed download reports apt's error and leaves no files", async () => {
     fakeDebian('echo "E: Failed to fetch http://mirror/x  Could not resolve" >&2; exit 100');
     await expect(fetchProgram(STORE)).rejects.toMatchObject({
       code: 'GONG-E400',
       kind: 'infrastructure',
       why: 'Failed to fetch http://mirror/x  Could not resolve',
     });
-    expect(asked(), 'no other address is tried').toHaveLength(1);
+    expect(asked(), 'the archive is not tried').toHaveLength(1);
     expect(await readdir(path.dirname(directoryOf(STORE)))).toEqual([]);
   });
 });

@@ -14,15 +14,14 @@ export interface FetchOptions {
   readonly onProgress?: ((line: string) => void) | undefined;
 }
 
-/** Where Debian keeps releases that its mirrors have given up. */
+/** Debian's archive of releases that the mirrors no longer carry. */
 const ARCHIVE = 'http://archive.debian.org/debian';
 
 /**
- * Unpacks the packages of a program into the user's cache. Installs nothing and needs no root. Does nothing
- * when the program is there.
+ * Unpacks a program's packages into the user's cache, unless it is already available, and returns
+ * the executable's path. This installs nothing and does not need root.
  *
- * @returns the program's file
- * @throws UserError (`infrastructure`, GONG-E400) when a package cannot be had
+ * @throws UserError (`infrastructure`, GONG-E400) when a package cannot be downloaded
  */
 export async function fetchProgram(program: Program, options: FetchOptions = {}): Promise<string> {
   if (program.runtime !== undefined) await fetchProgram(program.runtime, options);
@@ -38,14 +37,14 @@ export async function fetchProgram(program: Program, options: FetchOptions = {})
       await output('dpkg-deb', ['--extract', file, root], options.signal);
     }
     const file = fileIn(root, program);
-    if (file === undefined) throw new Error(`the packages have no ${program.command}`);
+    if (file === undefined) throw new Error(`the packages do not contain ${program.command}`);
     await relocate(root, file);
-    // Another process may have fetched it meanwhile, and may be running it.
+    // Another process may have fetched the program meanwhile, and may be running it.
     if (findProgram(program) === undefined) {
       await rm(to, { recursive: true, force: true });
       await rename(root, to);
     }
-    return defined(findProgram(program), 'a program that was unpacked is found').file;
+    return defined(findProgram(program), 'the unpacked program can be found').file;
   } catch (cause) {
     options.signal?.throwIfAborted();
     throw notToBeHad(program, cause);
@@ -61,7 +60,7 @@ async function download(
   { signal, onProgress }: FetchOptions,
 ): Promise<void> {
   const mirror = await debianMirror();
-  if (mirror === undefined) throw new Error('/etc/apt names no mirror of Debian');
+  if (mirror === undefined) throw new Error('no Debian mirror is configured in /etc/apt');
   const packages = path.join(scratch, 'packages');
   await mkdir(path.join(scratch, 'lists/partial'), { recursive: true });
   await mkdir(packages);
@@ -71,7 +70,7 @@ async function download(
     'Dir::Etc::sourceparts=-',
     `Dir::State::Lists=${scratch}/lists`,
     `Dir::Cache=${scratch}`,
-    // As if nothing were installed, so that every dependency is named.
+    // With an empty dpkg status, apt lists all dependencies.
     'Dir::State::status=/dev/null',
     'Debug::NoLocking=1',
     'APT::Sandbox::User=',
@@ -79,12 +78,12 @@ async function download(
     'Acquire::http::Timeout=20',
   ].flatMap((option) => ['-o', option]);
   const from = async (uri: string, more: string): Promise<void> => {
-    onProgress?.(`fetching ${program.packages.join(', ')} of Debian ${program.suite} from ${uri}`);
+    onProgress?.(`fetching ${program.packages.join(', ')} (Debian ${program.suite}) from ${uri}`);
     const options = `[signed-by=/usr/share/keyrings/debian-archive-keyring.gpg${more}]`;
     await writeFile(list, `deb ${options} ${uri} ${program.suite} main\n`);
     await output('apt-get', ['update', '--error-on=any', ...flags], signal);
     const names = new Set([...program.packages, ...(await dependenciesOf(program, flags, signal))]);
-    // It downloads into the directory that it runs in.
+    // `apt-get download` writes to its working directory.
     const get = ['apt-get', 'download', ...flags, ...names];
     await output('env', [`--chdir=${packages}`, ...get], signal);
   };
@@ -92,15 +91,15 @@ async function download(
     await from(mirror, '');
   } catch (error) {
     signal?.throwIfAborted();
-    // Another address helps only when the mirror answered that it has no such release.
+    // The archive helps only if the mirror reported that it lacks the release.
     if (!/does not have a Release file|no longer has a Release file/.test(String(error)))
       throw error;
-    // What is in the archive is not signed anew.
+    // Archived releases are not signed again, so their signatures have expired.
     await from(ARCHIVE, ' check-valid-until=no');
   }
 }
 
-/** The packages that a program needs beside its own. The C library is among them if the machine's is older. */
+/** Lists the dependencies to fetch. This includes the C library if the machine's is older. */
 async function dependenciesOf(
   { packages, dependencies }: Program,
   flags: readonly string[],
@@ -123,11 +122,11 @@ function notToBeHad({ target, packages, suite }: Program, cause: unknown): UserE
   return new UserError({
     kind: 'infrastructure',
     code: 'GONG-E400',
-    what: `${target} cannot be fetched: Debian's ${packages.join(', ')} of ${suite}`,
+    what: `could not fetch ${target} (Debian ${suite} packages: ${packages.join(', ')})`,
     why: hasApt ? line.replace(/^E: /, '') : 'this machine has no apt-get',
     fix: hasApt
-      ? `see that \`apt-get update\` works here and try again; or install ${target} so that PATH has it`
-      : `install ${target} so that PATH has it`,
+      ? `check that \`apt-get update\` works and try again, or install ${target} in PATH`
+      : `install ${target} in PATH`,
     cause,
   });
 }

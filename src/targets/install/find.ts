@@ -5,34 +5,33 @@ import { UserError } from '../../lib/user-error.ts';
 import { type Program, programOf } from './catalog.ts';
 import { isExecutable } from './command.ts';
 
-/** A program that can be started. */
 export interface FoundProgram {
   readonly file: string;
-  /** What its environment needs. */
+  /** The environment variables that the program needs. */
   readonly env: Readonly<Record<string, string>>;
-  /** True when `gong target fetch` got it. */
+  /** True when the program came from `gong target fetch`. */
   readonly isFetched: boolean;
-  /** Where its packages are unpacked; absent for a program from PATH. */
+  /** The directory of the unpacked packages. A program from PATH has none. */
   readonly root?: string;
-  /** The program that runs it, if it needs one. */
+  /** The runtime that executes the program, such as Java. */
   readonly runtime?: FoundProgram;
 }
 
-/** The folder, below a program's own, for scripts that start it with a newer C library than the machine's. */
+/** The subdirectory for scripts that start a program with a newer C library than the machine's. */
 export const LAUNCHERS = 'launchers';
 
-/** The folder that holds all programs which Gong has fetched or built. */
+/** Returns the directory of all programs that Gong has fetched or built. */
 export function programsCache(): string {
   const cache = process.env['XDG_CACHE_HOME'] ?? '';
   return path.join(cache === '' ? path.join(homedir(), '.cache') : cache, 'gong', 'programs');
 }
 
-/** Where the packages of a program are unpacked: a root file system of its own. */
+/** Returns the root directory into which a program's packages are unpacked. */
 export function directoryOf({ target, suite }: Program): string {
   return path.join(programsCache(), `${target}-${suite}`);
 }
 
-/** Looks in PATH first, then at what was fetched. Undefined when it or its runtime is missing. */
+/** Searches PATH and then the cache. Returns undefined if the program or its runtime is missing. */
 export function findProgram(program: Program): FoundProgram | undefined {
   const found = findInstalled(program) ?? findFetched(program);
   if (found === undefined || program.runtime === undefined) return found;
@@ -58,17 +57,17 @@ function findFetched(program: Program): FoundProgram | undefined {
   return { file: path.join(root, file), env, isFetched: true, root };
 }
 
-/** The path of a program below its unpacked packages; undefined when they do not hold it. */
+/** Returns the executable's path relative to the unpacked packages, if they contain it. */
 export function fileIn(root: string, { folder = 'usr/bin', command }: Program): string | undefined {
   const files = globSync(`${folder}/${command}`, { cwd: root });
   return files.find((file) => isExecutable(path.join(root, file)));
 }
 
 /**
- * The program of a target that is about to start it.
+ * Finds a target's program.
  *
- * @param version - by default whichever this machine has
- * @throws UserError (`infrastructure`, GONG-E402) when this machine does not have it
+ * @param version - by default, whichever version this machine has
+ * @throws UserError (`infrastructure`, GONG-E402) when the program is not installed
  */
 export function requireProgram(target: string, version?: string): FoundProgram {
   const program = programOf(target, version);
@@ -81,13 +80,13 @@ export function requireProgram(target: string, version?: string): FoundProgram {
     what: `${name} is not installed`,
     why:
       program?.isOnlyFetched === true
-        ? 'it was not fetched'
-        : `no folder of PATH has ${program?.command ?? target}, and it was not fetched`,
-    fix: `npx gong target fetch ${name}; or name a cluster that runs already: --endpoints URL,…`,
+        ? 'the program has not been fetched'
+        : `${program?.command ?? target} is not in PATH and has not been fetched`,
+    fix: `run npx gong target fetch ${name}, or pass an existing cluster with --endpoints URL,…`,
   });
 }
 
-/** Debian keeps libraries in a folder for each architecture: `usr/lib/x86_64-linux-gnu`. */
+/** Lists Debian's per-architecture library directories, such as `usr/lib/x86_64-linux-gnu`. */
 export function librariesIn(root: string): readonly string[] {
   return ['usr/lib', 'lib'].flatMap((name) => {
     const folder = path.join(root, name);

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { relocate } from './relocate.ts';
 
-test('unpacked packages use their own files and loader, also in a folder with a blank in its name', async () => {
+test('relocated packages use their own files and loader, even in a path with a space', async () => {
   const place = fs.mkdtempSync(path.join(tmpdir(), 'gong-relocate-'));
   onTestFinished(() => fs.rmSync(place, { recursive: true }));
   const [root, moved] = [`${place}/root`, `${place}/my cache`];
@@ -29,7 +29,7 @@ test('unpacked packages use their own files and loader, also in a folder with a 
   ).toEqual(['--library-path', `${moved}/${libraries}`, `${moved}/usr/bin/store`, 'a b']);
 });
 
-test('a folder outside of the packages is left alone, even if they link to it', async () => {
+test('relocation does not modify an outside directory that the packages link to', async () => {
   const place = fs.mkdtempSync(path.join(tmpdir(), 'gong-relocate-'));
   onTestFinished(() => fs.rmSync(place, { recursive: true }));
   for (const name of ['root', 'outside']) fs.mkdirSync(`${place}/${name}`);

@@ -4,9 +4,9 @@ import path from 'node:path';
 import { LAUNCHERS, librariesIn } from './find.ts';
 
 /**
- * Makes unpacked packages work where they are, and wherever their folder is moved to.
+ * Makes unpacked packages work from any directory.
  *
- * @param file - the program, as a path below `root`
+ * @param file - the executable's path, relative to `root`
  */
 export async function relocate(root: string, file: string): Promise<void> {
   await makeLinksRelative(root);
@@ -14,9 +14,9 @@ export async function relocate(root: string, file: string): Promise<void> {
   if (loader !== undefined) await writeLauncher({ root, file, loader });
 }
 
-/** Packages expect to lie at `/`: their absolute links would lead to this machine's files. */
+/** Packages assume that they are installed at `/`, so absolute links would point to host files. */
 async function makeLinksRelative(root: string, folder: string = root): Promise<void> {
-  // SAFETY: a recursive readdir would follow such links, and list this machine's folders.
+  // SAFETY: a recursive readdir would follow such links into the host's directories.
   for (const entry of await readdir(folder, { withFileTypes: true })) {
     if (entry.isDirectory()) await makeLinksRelative(root, path.join(folder, entry.name));
     if (!entry.isSymbolicLink()) continue;
@@ -28,7 +28,9 @@ async function makeLinksRelative(root: string, folder: string = root): Promise<v
   }
 }
 
-/** A C library works only with its own loader, so a script starts the program through that. */
+/**
+ * A C library works only with its own loader, so a script starts the program through that loader.
+ */
 async function writeLauncher(parts: {
   readonly root: string;
   readonly file: string;

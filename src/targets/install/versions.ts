@@ -2,7 +2,7 @@ import type { TargetVersions } from '../../contracts/target.ts';
 import { defined } from '../../lib/assert.ts';
 import { programOf, versionsOf } from './catalog.ts';
 
-/** The versions of a target that Debian's releases hold. A run fetches those that it needs. */
+/** Lists a target's versions in Debian's releases. A run fetches those that it needs. */
 export function debianVersions(target: string): TargetVersions {
   return {
     known: versionsOf(target),

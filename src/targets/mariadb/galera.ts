@@ -3,12 +3,12 @@ import { addressesOf, directAddress } from '../relay/announced.ts';
 import type { Place } from '../relay/tcp.ts';
 import type { Member, RelayPlan } from './relay.ts';
 
-/** What a node of a Galera cluster needs beyond a single server. */
+/** The additional configuration of a node in a Galera cluster. */
 export interface GaleraNode {
   readonly args: readonly string[];
-  /** True for the node that founds the cluster. The others get their data from it. */
+  /** True for the node that bootstraps the cluster. The others copy their data from it. */
   readonly isFounder: boolean;
-  /** Undefined when nodes reach each other directly. */
+  /** Undefined when nodes connect to each other directly. */
   readonly relay: RelayPlan | undefined;
 }
 
@@ -23,7 +23,7 @@ const TIMEOUTS = [
   'gmcast.time_wait=PT1S',
 ];
 
-/** @param base - the folder `usr` of the unpacked packages */
+/** @param base - the `usr` directory of the unpacked packages */
 export function galeraNode(request: LaunchRequest, base: string): GaleraNode {
   const {
     listens: { host, port },
@@ -60,7 +60,7 @@ interface Places {
   readonly relay: RelayPlan | undefined;
 }
 
-/** Each node gets loopback addresses of its own, so that it can use three of the cluster's ports. */
+/** Gives each node its own loopback addresses, so that it can use three of the cluster's ports. */
 function placesOf(request: LaunchRequest): Places {
   const { node, common, peerPort, peers } = request;
   const addresses = addressesOf(request);

@@ -19,11 +19,13 @@ import { MYSQL_WIRE } from './wire.ts';
 const EARLY_VISIBILITY: Weakness = {
   // If the undone write overlapped the previous one, the history cannot show which read was wrong.
   allows: ['dirty-read', 'stale-or-lost'],
-  note: 'without a synced binary log InnoDB shows a commit before it is durable, and a crash may undo it',
+  note: 'without a synced binary log, InnoDB makes a commit visible before it is durable, and a crash may undo it',
   faults: CRASH_FAULTS,
 };
 
-/** MariaDB: one server, or a Galera cluster in which every node takes writes. */
+/**
+ * Creates the MariaDB target: one server, or a Galera cluster in which every node accepts writes.
+ */
 export function makeMariadbTarget(): Target {
   return sqlTarget({
     name: 'mariadb',
@@ -48,7 +50,9 @@ export function makeMariadbTarget(): Target {
   });
 }
 
-/** TiDB. Its repeatable read is snapshot isolation, and it has no serializable. */
+/**
+ * Creates the TiDB target. Its repeatable read is snapshot isolation, and it has no serializable.
+ */
 export function makeTidbTarget(): Target {
   return sqlTarget({
     name: 'tidb',
@@ -79,7 +83,7 @@ async function readVersion(query: Query): Promise<string | undefined> {
   return (await query('SELECT VERSION()')).value;
 }
 
-/** @throws UserError (`usage`, GONG-E572) when the user asks for snapshot isolation and the server has none */
+/** @throws UserError (`usage`, GONG-E572) when snapshot isolation is requested but unsupported */
 async function readSettings(
   query: Query,
   _: Tunables,
@@ -92,7 +96,7 @@ async function readSettings(
       code: 'GONG-E572',
       what: 'mariadb.snapshotIsolation=true needs a newer server',
       why: 'the server has no variable innodb_snapshot_isolation',
-      fix: 'upgrade the server, or leave the setting out',
+      fix: 'upgrade the server, or remove the setting',
     });
   }
   const read = async (name: string): Promise<string> =>
@@ -121,22 +125,22 @@ function documented(tunables: Tunables, { nodes, readMode, servers }: Deployment
   const mayLag = readMode === 'local' || isOnAnyServer(servers, 'galera', 'false');
   if (!mayLag) return { ...single, isolation };
   const { allows = [], note } = single.weaker ?? {};
-  const notes = ['a node answers from what it has applied', ...(note === undefined ? [] : [note])];
+  const notes = ['a node serves reads from its local state', ...(note === undefined ? [] : [note])];
   const weaker = { allows: ['stale-read' as const, ...allows], note: notes.join(', and ') };
   return { ...single, isolation, weaker };
 }
 
 function alone({ isolation, snapshotIsolation }: Tunables): Documented {
   if (isolation === 'read-uncommitted') {
-    const note = 'reads see writes that are not committed';
+    const note = 'reads see uncommitted writes';
     return { isolation, weaker: { allows: ['dirty-read', 'failed-write-visible'], note } };
   }
   if (isolation !== 'repeatable-read') return { isolation };
-  // Without innodb_snapshot_isolation a write sees the latest row and not the snapshot, so updates get lost.
+  // Without innodb_snapshot_isolation, writes see the latest row, so updates can be lost.
   return { isolation: snapshotIsolation === 'true' ? 'snapshot-isolation' : 'read-committed' };
 }
 
-/** The weaknesses of servers of `--endpoints` that are less durable than those that Gong starts. */
+/** Returns the weaknesses of external servers that are less durable than launched ones. */
 function crashWeaknesses(servers: ServerSettings): readonly Weakness[] {
   const unsynced = ['0', '2'].find((value) =>
     isOnAnyServer(servers, 'innodb_flush_log_at_trx_commit', value),
@@ -150,10 +154,9 @@ function crashWeaknesses(servers: ServerSettings): readonly Weakness[] {
 
 function remarksOnGalera({ isolation }: Tunables, isLaunched: boolean): readonly string[] {
   const weak =
-    'Galera keeps serializable only within a node, so transactions are judged as read-committed. A stronger ' +
-    'test is --isolation repeatable-read --set mariadb.snapshotIsolation=true';
+    'Galera guarantees serializable only within one node, so transactions are checked as ' + 'read-committed. For a stronger test, pass --isolation repeatable-read --set ' + 'mariadb.snapshotIsolation=true';
   const open =
-    "Galera runs as root, and its ports on loopback ask this machine's other users for no password";
+    'Galera runs as root, and other users of this machine can connect to its loopback ports without a password';
   return [
     ...(isolation === 'serializable' ? [weak] : []),
     ...(isLaunched && process.getuid?.() === 0 ? [open] : []),

@@ -1,4 +1,4 @@
-/** Sets up the data of one MariaDB node, and runs it: `node keeper.ts JSON`. */
+/** Initializes and runs one MariaDB node. Usage: `node wrapper.ts JSON`. */
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { OWN_NAME } from '../sql/settings.ts';
@@ -7,7 +7,7 @@ import type { GaleraNode } from './galera.ts';
 import type { KeptMariadb } from './launch.ts';
 import { startRelay } from './relay.ts';
 
-// Gong's own launch wrote it.
+// Gong generated this argument, so it needs no validation.
 const { command, env, base, home, args, galera } = JSON.parse(process.argv[2] ?? '') as KeptMariadb;
 const data = path.join(home, 'data');
 const wrappers = path.join(home, 'bin');
@@ -25,9 +25,9 @@ if (!existsSync(data)) {
 }
 process.exit(await (galera === undefined ? steps.run(command, serverArgs) : runInCluster(galera)));
 
-/** Makes the system tables, and one user who has rights in one database. Root cannot log in over TCP. */
+/** Creates the system tables and one user with access to one database. Root cannot use TCP. */
 async function install(): Promise<void> {
-  // A node that is killed in the middle of this begins again.
+  // Use a draft directory, so that a node that is killed meanwhile starts over.
   const draft = path.join(home, 'draft');
   rmSync(draft, { recursive: true, force: true });
   mkdirSync(draft);
@@ -50,12 +50,12 @@ async function runInCluster({ isFounder, relay }: GaleraNode): Promise<number> {
   if (relay !== undefined) await startRelay(relay);
   if (process.getuid?.() === 0) wrapRsync();
   const isNew = !existsSync(path.join(data, 'grastate.dat'));
-  // SAFETY: only the very first start founds a cluster. A second one would split it.
+  // SAFETY: only the very first start bootstraps a cluster. A second bootstrap would split it.
   const start = isNew && isFounder ? ['--wsrep-new-cluster'] : await recoverPosition();
   return steps.run(command, [...serverArgs, ...start]);
 }
 
-/** Asks InnoDB for the last transaction that it has, as MariaDB's own service does before each start. */
+/** Recovers InnoDB's last transaction position, as MariaDB's service does before each start. */
 async function recoverPosition(): Promise<readonly string[]> {
   if (!existsSync(path.join(data, 'ibdata1'))) return [];
   const log = path.join(home, 'recovery.log');
@@ -67,7 +67,7 @@ async function recoverPosition(): Promise<readonly string[]> {
   return position === undefined ? [] : [`--wsrep-start-position=${position}`];
 }
 
-/** An rsync daemon that root starts becomes the user nobody, who cannot write the node's data. */
+/** An rsync daemon started by root switches to the user nobody, who cannot write the data. */
 function wrapRsync(): void {
   const lines = [
     '#!/bin/sh',

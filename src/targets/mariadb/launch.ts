@@ -8,8 +8,9 @@ import { galeraNode, type GaleraNode } from './galera.ts';
 const KEEPER = fileURLToPath(new URL('./keeper.ts', import.meta.url));
 
 /**
- * SAFETY: without a binary log InnoDB shows a commit to readers before it writes the redo log (`commit_in_memory`,
- * MySQL bug 74303), so a kill can undo a write that a client has read. With one, the commit is durable first.
+ * SAFETY: without a binary log, InnoDB makes a commit visible before it writes the redo log
+ * (`commit_in_memory`, MySQL bug 74303), so a kill can undo a write that a client has read. With a
+ * binary log, the commit is durable first.
  */
 const SYNCED_BINLOG = [
   '--log-bin=binlog',
@@ -20,13 +21,13 @@ const SYNCED_BINLOG = [
   '--binlog-expire-logs-seconds=1',
 ];
 
-/** What `keeper.ts` is told. */
+/** The argument of `wrapper.ts`. */
 export interface KeptMariadb {
   readonly command: string;
   readonly env: Readonly<Record<string, string>>;
-  /** The folder `usr` of the unpacked packages. */
+  /** The `usr` directory of the unpacked packages. */
   readonly base: string;
-  /** The node's own directory. The server's data are in its folder `data`. */
+  /** The node's directory. The server's data is in its `data` subdirectory. */
   readonly home: string;
   /** The server's options, except for its data directory. */
   readonly args: readonly string[];
@@ -34,7 +35,7 @@ export interface KeptMariadb {
   readonly galera: GaleraNode | undefined;
 }
 
-/** The command of one node. Two nodes or more form a Galera cluster. */
+/** Returns a node's command. Two or more nodes form a Galera cluster. */
 export function mariadbNode(request: LaunchRequest): LaunchSpec {
   const { file: command, env, root } = requireServer('mariadb', request.version);
   const base = path.join(defined(root, 'MariaDB is always fetched'), 'usr');
@@ -42,13 +43,13 @@ export function mariadbNode(request: LaunchRequest): LaunchSpec {
   const args = [
     '--no-defaults',
     ...(process.getuid?.() === 0 ? ['--user=root'] : []),
-    // The server puts the folder `bin` below this first in PATH. The keeper has its wrapper of rsync there.
+    // The server prepends this directory's `bin` to PATH, which contains the rsync wrapper.
     `--basedir=${home}`,
     `--character-sets-dir=${base}/share/mysql/charsets`,
     `--lc-messages-dir=${base}/share/mysql`,
     `--plugin-dir=${base}/lib/mysql/plugin`,
     `--tmpdir=${home}`,
-    // Relative to the data directory, since the path of a socket must be short.
+    // The path is relative to the data directory, because socket paths must be short.
     '--socket=../mariadb.sock',
     `--pid-file=${home}/mariadb.pid`,
     `--bind-address=${request.host}`,
@@ -62,7 +63,7 @@ export function mariadbNode(request: LaunchRequest): LaunchSpec {
   ];
   const galera = request.peers.length === 0 ? undefined : galeraNode(request, base);
   const kept: KeptMariadb = { command, env, base, home, args, galera };
-  // Galera's scripts for state transfers lead process groups of their own.
+  // Galera's state transfer scripts create their own process groups.
   return {
     command: process.execPath,
     args: [KEEPER, JSON.stringify(kept)],

@@ -3,33 +3,32 @@ import { connect, createServer, type Socket } from 'node:net';
 import { throughLink } from '../relay/announced.ts';
 import type { Place } from '../relay/tcp.ts';
 
-/** The addresses of one node. */
+/** The addresses of one Galera node. */
 export interface Member {
   readonly name: string;
-  /** Where its Galera listens, and dials from. */
+  /** The address on which Galera listens and from which it connects. */
   readonly listens: string;
-  /** Where the others dial it. Its relay listens there. */
+  /** The address to which other nodes connect, and on which the node's relay listens. */
   readonly announced: string;
-  /** What the proxy calls it. */
+  /** The node's address in the SOCKS proxy. */
   readonly proxyHost: string;
 }
 
 export interface RelayPlan {
   readonly own: Member;
   readonly others: readonly Member[];
-  /** The port at all addresses of the members. */
+  /** The port that all member addresses use. */
   readonly port: number;
   /** The SOCKS5 proxy that leads to the links. */
   readonly proxy: Place;
-  /** Where connections arrive that came through a link. */
+  /** The address at which connections arrive from a link. */
   readonly behindLinks: Place;
 }
 
 /**
- * Leads Galera's group traffic through the links.
- *
- * Two nodes share one connection, whoever dialled it, but a link has a direction. So the relay sends the bytes of
- * each direction through that direction's link, whose far end echoes them, and then passes them on.
+ * Routes Galera's group traffic through the links. Two nodes share one connection, but links are
+ * directed. So each direction's bytes pass through that direction's link, whose far end echoes
+ * them, before they are forwarded.
  */
 export async function startRelay(plan: RelayPlan): Promise<void> {
   await listen(plan.behindLinks, (socket) => forward(socket, socket));
@@ -40,12 +39,12 @@ export async function startRelay(plan: RelayPlan): Promise<void> {
 
 async function join({ own, others, port, proxy }: RelayPlan, socket: Socket): Promise<void> {
   const caller = others.find(({ listens }) => listens === socket.remoteAddress);
-  if (caller === undefined) throw new Error(`${socket.remoteAddress} is no other node`);
+  if (caller === undefined) throw new Error(`${socket.remoteAddress} is not the address of another node`);
   const inward = await throughLink({ proxy, proxyHost: own.proxyHost }, caller.name);
   forward(socket, inward);
   const outward = await throughLink({ proxy, proxyHost: caller.proxyHost }, own.name);
   forward(outward, socket);
-  // Galera takes the source of a connection for the caller's address, and tells it to the others.
+  // Galera takes a connection's source as the caller's address and advertises it to others.
   const server = connect({
     host: own.listens,
     port,
@@ -56,13 +55,13 @@ async function join({ own, others, port, proxy }: RelayPlan, socket: Socket): Pr
   forward(server, outward);
 }
 
-/** A broken socket is passed on as an end, which waits at a cut link as bytes do. */
+/** Forwards a broken socket as a FIN, which a cut link holds back like data. */
 function forward(from: Socket, to: Socket): void {
   for (const socket of [from, to]) socket.on('error', () => socket.destroy());
   from.pipe(to);
   from.on('close', () => to.end());
   if (from.destroyed) to.end();
-  // Read on, so that its end is seen.
+  // Keep reading, so that the source's close is noticed.
   to.on('close', () => from.resume());
 }
 

@@ -80,7 +80,7 @@ export async function isEnabled(query: Query, variable: string): Promise<boolean
   return value === undefined ? undefined : value === '1' || value === 'ON';
 }
 
-/** Older servers, and those built without Galera, lack some variables. */
+/** Returns undefined for a variable that an older server or a build without Galera lacks. */
 export async function queryIfKnown(query: Query, sql: string): Promise<string | undefined> {
   try {
     return (await query(sql)).value;

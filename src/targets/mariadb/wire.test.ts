@@ -17,7 +17,7 @@ function makePacket(sequence: number, payload: string): Buffer {
   return Buffer.concat([header, Buffer.from(payload, 'latin1')]);
 }
 
-/** A handshake of protocol 10 that offers TLS. */
+/** A protocol version 10 handshake that offers TLS. */
 const GREETING = makePacket(
   0,
   `\x0A10.11.0\0\x01\0\0\0saltsalt\0\x08\x8A\x21\x02\0\x08\0\x15${'\0'.repeat(10)}saltsaltsalt\0mysql_native_password\0`,
@@ -61,14 +61,14 @@ async function logIn(host: string): Promise<{ error: unknown; hasSentLogin: bool
   return { error, hasSentLogin };
 }
 
-test.each(['127.0.0.1', 'n1'])('TLS accepts a certificate for %s', async (host) => {
+test.each(['127.0.0.1', 'n1'])('the MySQL client accepts a TLS certificate that is valid for %s', async (host) => {
   expect(await logIn(host)).toEqual({ error: undefined, hasSentLogin: true });
 });
 
 test.each([
   ['127.0.0.2', 'IP: 127.0.0.2 is not in'],
   ['n2', 'Host: n2. is not in'],
-])('TLS verifies the host %s before the password is sent', async (host, message) => {
+])('the MySQL client rejects a TLS certificate for host %s before it sends the password', async (host, message) => {
   const { error, hasSentLogin } = await logIn(host);
   expect(String(error)).toContain(message);
   expect(hasSentLogin).toBe(false);

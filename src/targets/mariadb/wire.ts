@@ -2,11 +2,11 @@ import type { createConnection, ResultSetHeader, RowDataPacket } from 'mysql2/pr
 import { type ErrorKind, type LogIn, TABLE, type Wire } from '../sql/wire.ts';
 
 /**
- * Error numbers after which a statement certainly had no effect (the error references of MariaDB and TiDB).
+ * Error numbers that prove that a statement had no effect (MariaDB and TiDB error references).
  *
- * After every other one a commit may have happened. Among them are 1180 (error during COMMIT), 1047 and 1205
- * (Galera lost its quorum, or waited too long), 1053 and 1927 (shutdown), and TiDB's 1105 ("execution result
- * undetermined") and 9001 to 9005 (PD or TiKV did not answer).
+ * After any other error, a commit may have happened. Examples are 1180 (error during COMMIT), 1047
+ * and 1205 (Galera lost quorum or timed out), 1053 and 1927 (shutdown), and TiDB's 1105 ("execution
+ * result undetermined") and 9001 to 9005 (PD or TiKV did not respond).
  */
 const KINDS: ReadonlyMap<number, ErrorKind> = new Map([
   [1213, 'aborted'], // Deadlock: the server rolled back. For Galera, see `session.ts`.
@@ -29,10 +29,10 @@ const INSERT = `INSERT INTO ${TABLE} (k, v) VALUES (?, ?) ON DUPLICATE KEY UPDAT
 
 let driver: Promise<LogIn> | undefined;
 
-/** MySQL's protocol, which MariaDB and TiDB speak. */
+/** The MySQL wire protocol, which MariaDB and TiDB use. */
 export const MYSQL_WIRE: Wire = {
   passwordVariable: 'MYSQL_PWD',
-  // Binary columns: text would be compared without regard to case.
+  // The columns are binary, because text comparisons would ignore case.
   createTable: `CREATE TABLE IF NOT EXISTS ${TABLE} (k VARBINARY(255) PRIMARY KEY, v LONGBLOB NOT NULL) ENGINE=InnoDB`,
   upsert: `${INSERT} VALUES(v)`,
   append: `${INSERT} CONCAT(v, VALUES(v))`,
@@ -40,7 +40,7 @@ export const MYSQL_WIRE: Wire = {
     (driver ??= import('mysql2/promise').then((mysql) => logInBy(mysql.createConnection))),
   errorOf(error) {
     const number = error instanceof Error && 'errno' in error ? Number(error.errno) : 0;
-    // Errors of sockets have negative numbers.
+    // Socket errors have negative numbers.
     return number > 0 ? { code: String(number), kind: KINDS.get(number) ?? 'other' } : undefined;
   },
 };
@@ -55,7 +55,7 @@ function logInBy(connect: typeof createConnection): LogIn {
       ...to,
       ...(hasTls ? { ssl: { rejectUnauthorized: true, verifyIdentity: true } } : {}),
       stream: socket,
-      // The caller has a deadline.
+      // The caller enforces its own deadline.
       connectTimeout: 0,
       rowsAsArray: true,
     });

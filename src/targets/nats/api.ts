@@ -2,7 +2,7 @@
 import { StepError } from '../stepwise/client.ts';
 import type { Ask, Request } from './connection.ts';
 
-/** The parts of answers that Gong reads. */
+/** The response fields that Gong reads. */
 export interface Reply {
   readonly error?: { readonly err_code?: number; readonly description?: string };
   readonly seq?: number;
@@ -11,12 +11,13 @@ export interface Reply {
   readonly state?: object;
   readonly cluster?: {
     readonly leader?: string;
-    /** `active`: nanoseconds since the leader heard from it; 0 if it never has. */
+    /**
+     * `active` is the time in nanoseconds since the leader heard from the replica, or 0 if never.
+     */
     readonly replicas?: readonly { readonly name?: string; readonly active?: number }[];
   };
 }
 
-/** A message in a stream. */
 export interface Stored {
   readonly sequence: number;
   readonly text: string;
@@ -25,26 +26,26 @@ export interface Stored {
 const NO_MESSAGE_FOUND = 10_037;
 
 /**
- * After these errors a change certainly did not happen. After any other it may have.
+ * Errors that prove that a change did not happen. After any other error, it may have.
  *
- * "JetStream system temporarily unavailable" (10008) is not among them: any server that knows no leader may
- * say so, while the leader takes the same request.
+ * "JetStream system temporarily unavailable" (10008) is excluded: any server that knows no leader
+ * may return it while the leader accepts the same request.
  */
 const DEFINITE: ReadonlySet<number | undefined> = new Set([
   // Wrong last sequence: the revision is compared before the message is stored.
   10_071,
-  // The same, while another change of the key is under way.
+  // Wrong last sequence, while another change of the key is in progress.
   10_164,
-  // The message is too large: the leader checks that before it proposes it.
+  // Message too large: the leader checks the size before it proposes the message.
   10_054,
 ]);
 
-/** @throws StepError when there is no answer, or it is no JSON object */
+/** @throws StepError when there is no response, or it is not a JSON object */
 export async function askApi(ask: Ask, request: Request): Promise<Reply> {
   const text = (await ask(request)).string();
   const reply = parse(text);
   if (typeof reply === 'object' && reply !== null) return reply;
-  throw errorOf(request, { error: { description: `unexpected answer: ${text.slice(0, 200)}` } });
+  throw errorOf(request, { error: { description: `unexpected response: ${text.slice(0, 200)}` } });
 }
 
 function parse(text: string): unknown {
@@ -55,12 +56,12 @@ function parse(text: string): unknown {
   }
 }
 
-/** What an answer without the expected result means for the operation. */
+/** Classifies a response that lacks the expected result as `fail` or `info`. */
 export function errorOf({ isChange }: Request, { error }: Reply): StepError {
   const outcome = isChange && !DEFINITE.has(error?.err_code) ? 'info' : 'fail';
   const text =
-    typeof error?.description === 'string' ? error.description : 'the answer has no result';
-  // Without the sequence number, reports can count equal errors together.
+    typeof error?.description === 'string' ? error.description : 'the response contains no result';
+  // Strip the sequence number, so that reports can group equal errors.
   return new StepError(outcome, text.replace(/: \d+$/, ''));
 }
 
@@ -71,7 +72,7 @@ export async function publish(ask: Ask, message: Omit<Request, 'isChange'>): Pro
   if (reply.error !== undefined || typeof reply.seq !== 'number') throw errorOf(request, reply);
 }
 
-/** Asks the stream's leader for a message; undefined when it has none. */
+/** Reads a message from the stream's leader. Returns undefined if there is none. */
 export async function getFromLeader(
   ask: Ask,
   stream: string,

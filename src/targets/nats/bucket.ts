@@ -9,17 +9,17 @@ export async function readFromLeader(ask: Ask, key: string): Promise<Attempted> 
   return done(valueOf((await last(ask, key))?.text));
 }
 
-/** Any replica may answer. The answer does not say which one did. */
+/** Reads from any replica. The response does not identify the replica. */
 export async function readDirect(ask: Ask, key: string): Promise<Attempted> {
   const subject = `$JS.API.DIRECT.GET.${BUCKET.name}.${subjectOf(BUCKET, key)}`;
   const answer = await ask({ subject, isChange: false });
   const { headers } = answer;
   if (headers?.code === 404) return done(null);
   if (headers?.has('Nats-Sequence') === true) return done(valueOf(answer.string()));
-  throw new StepError('fail', `direct get gave no message: ${headers?.status ?? 'no status'}`);
+  throw new StepError('fail', `direct get returned no message: ${headers?.status ?? 'no status'}`);
 }
 
-/** @param revision - the one that the key must have; 0 for a key that was never written */
+/** @param revision - the expected revision, or 0 for a key that was never written */
 export async function write(
   ask: Ask,
   key: string,
@@ -35,11 +35,11 @@ export async function write(
 }
 
 /**
- * NATS compares revisions. So the value is read first, from the leader in every read mode. A new revision may
- * hold the same value, so a wrong revision is only `fail`.
+ * NATS compares revisions, so the value is first read from the leader, in every read mode. A new
+ * revision may hold the same value, so a revision conflict is only a `fail`.
  *
- * A replaced leader may return an old value. So a mismatch counts only after Raft has confirmed the revision,
- * by an update that writes the same value again.
+ * A deposed leader may return an old value. So a mismatch counts only after Raft has confirmed the
+ * revision, through an update that writes the same value again.
  */
 export async function compareAndSet(
   ask: Ask,
@@ -62,7 +62,7 @@ function last(ask: Ask, key: string): Promise<Stored | undefined> {
   return getFromLeader(ask, BUCKET.name, { last_by_subj: subjectOf(BUCKET, key) });
 }
 
-/** Values are JSON and never empty. The message that marks a deletion is. */
+/** A deletion marker has an empty body, whereas JSON values are never empty. */
 function valueOf(text: string = ''): string | null {
   return text === '' ? null : text;
 }

@@ -27,7 +27,7 @@ const status =
 const stored = (seq: number, text: string): Answer => json({ message: { seq, data: btoa(text) } });
 const drop: Answer = (socket) => socket.destroy();
 
-/** A server that greets, and gives each request the next answer. */
+/** Starts a fake NATS server that gives each request the next scripted response. */
 async function serving(...answers: readonly Answer[]) {
   const subjects: string[] = [];
   const server = await startRudeServer((socket) => {
@@ -50,24 +50,24 @@ function clientOf({ url }: { url: string }, model = 'cas-register', readMode = '
 }
 
 test.each<[string, string, Answer]>([
-  ['info', 'a drop before the answer', drop],
+  ['info', 'a disconnect before the response', drop],
   [
     'info',
-    'a drop during the answer',
+    'a disconnect during the response',
     (socket, inbox) => socket.end(message(inbox, { seq: 1 }).slice(0, -5)),
   ],
-  ['info', 'an answer without a sequence number', json({})],
-  ['info', 'an answer that is no object', json(null)],
+  ['info', 'a response without a sequence number', json({})],
+  ['info', 'a response that is not an object', json(null)],
   ['info', '"temporarily unavailable"', error(10_008)],
   ['fail', '"wrong last sequence"', error(10_071)],
   ['fail', '"no responders"', status(503)],
-])('a write is %s after %s, and is sent once', async (type, _, answer) => {
+])('a NATS write completes as %s after %s, and is not retried', async (type, _, answer) => {
   const server = await serving(answer);
   expect(await clientOf(server)('write', 5)).toMatchObject({ type });
   expect([server.subjects, server.accepted()]).toEqual([['$KV.gong.k'], 1]);
 });
 
-test('a drop after the answer keeps the result, and the client connects again', async () => {
+test('a disconnect after the response does not change the result, and the client reconnects', async () => {
   const server = await serving(
     (socket, inbox) => socket.end(message(inbox, { seq: 1 })),
     stored(1, '5'),
@@ -79,7 +79,7 @@ test('a drop after the answer keeps the result, and the client connects again', 
   expect(server.subjects).toEqual(['$KV.gong.k', '$JS.API.STREAM.MSG.GET.KV_gong']);
 });
 
-test('a write fails for certain when the server drops the connection or is silent before its greeting', async () => {
+test('a write fails definitely if the server disconnects or stays silent before its greeting', async () => {
   await using dropping = await startRudeServer((socket) => socket.destroy());
   expect(await clientOf(dropping)('write', 5)).toMatchObject({ type: 'fail' });
   await using silent = await startRudeServer(() => {});
@@ -87,7 +87,7 @@ test('a write fails for certain when the server drops the connection or is silen
   expect(silent.seen).toEqual([]);
 });
 
-test('compare-and-set names the revision that it read from the leader', async () => {
+test('compare-and-set sends the revision that it read from the leader', async () => {
   const server = await serving(stored(17, '1'), json({ seq: 18 }));
   const invoke = clientOf(server, 'cas-register', 'direct');
   expect(await invoke('cas', [1, 2])).toEqual({ type: 'ok', value: [1, 2] });
@@ -96,15 +96,15 @@ test('compare-and-set names the revision that it read from the leader', async ()
 
 test.each<[string, Answer, object]>([
   ['confirms the revision', json({ seq: 18 }), { type: 'ok', applied: false }],
-  ['knows a later revision', error(10_071), { type: 'fail' }],
+  ['has a later revision', error(10_071), { type: 'fail' }],
   ['does not respond', drop, { type: 'fail' }],
-])('compare-and-set finds another value, and the stream %s', async (_, answer, completion) => {
+])('a compare-and-set mismatch counts only if the revision is confirmed: the stream %s', async (_, answer, completion) => {
   const server = await serving(stored(17, '3'), answer);
   expect(await clientOf(server)('cas', [1, 2])).toMatchObject(completion);
   expect(server.seen.join('')).toContain('Nats-Expected-Last-Subject-Sequence: 17\r\n\r\n3\r\n');
 });
 
-test('a read takes only "not found" for an absent key', async () => {
+test('a read treats only a "not found" error as an absent key', async () => {
   const fromLeader = clientOf(await serving(error(10_037), error(10_059)));
   const direct = clientOf(await serving(status(404), status(408)), 'register', 'direct');
   for (const invoke of [fromLeader, direct]) {
@@ -113,7 +113,7 @@ test('a read takes only "not found" for an absent key', async () => {
   }
 });
 
-test('a dequeue goes on after a lost race, and stops after an unknown deletion', async () => {
+test('a dequeue retries after a lost race, but not after a deletion with an unknown outcome', async () => {
   const won = json({ success: true });
   const server = await serving(
     stored(1, '7'),
@@ -129,7 +129,7 @@ test('a dequeue goes on after a lost race, and stops after an unknown deletion',
   expect(server.subjects).toHaveLength(6);
 });
 
-test('the probe does not create a stream again that has vanished', async () => {
+test('the probe does not recreate a stream that has disappeared', async () => {
   const led = json({ state: {}, cluster: { leader: 'n2' } });
   const server = await serving(led, led, led, error(10_059));
   const target = makeNatsTarget();
@@ -138,6 +138,6 @@ test('the probe does not create a stream again that has vanished', async () => {
   expect(server.subjects.join()).not.toContain('CREATE');
 });
 
-test('a setting is refused', () => {
-  expect(() => makeNatsTarget().resolveSettings({ 'nats.x': '1' })).toThrow('not a setting');
+test('the nats target rejects any setting', () => {
+  expect(() => makeNatsTarget().resolveSettings({ 'nats.x': '1' })).toThrow(expect.objectContaining({ code: 'GONG-E440' }) as Error);
 });

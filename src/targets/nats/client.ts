@@ -7,7 +7,7 @@ import { dequeue, enqueue } from './queues.ts';
 
 export const MODELS: readonly string[] = ['register', 'cas-register', 'queue'];
 
-/** A client of one server, which routes its requests to the stream. */
+/** Creates a client of one server, which routes requests to the stream. */
 export function connectTo(url: string, { readMode, model }: ConnectOptions): Client {
   const connection = new Connection(url);
   const read = readMode === 'direct' ? readDirect : readFromLeader;

@@ -5,16 +5,18 @@ export interface Request {
   readonly subject: string;
   readonly body?: string;
   readonly headers?: Readonly<Record<string, string>>;
-  /** False when it changes nothing that a history can see. Without an answer it is then `fail`. */
+  /**
+   * False if the request has no effect visible in a history, so that a lost response is a `fail`.
+   */
   readonly isChange: boolean;
 }
 
-/** Sends one request within the deadline of its operation: see `Connection.ask`. */
+/** Sends one request within its operation's deadline. */
 export type Ask = (request: Request) => Promise<Msg>;
 
 /**
- * The driver leaves its socket open when it gives up on a server that has not greeted it. So it gets a long
- * time, and operations stop waiting at their own deadline.
+ * The driver leaks its socket when it times out before the server's greeting. So its own timeout is
+ * long, and each operation stops waiting at its own deadline.
  */
 const DIAL_TIMEOUT_MS = 600_000;
 
@@ -22,8 +24,8 @@ let loading: Promise<typeof import('@nats-io/transport-node')> | undefined;
 const driver = () => (loading ??= import('@nats-io/transport-node'));
 
 /**
- * A connection to one server, opened when it is needed. The driver never reconnects, so it sends nothing
- * twice and never moves to another server. Deadlines are on the clock of `performance.now()`.
+ * A lazily opened connection to one server. Driver reconnects are disabled, so nothing is sent
+ * twice or to another server. Deadlines are `performance.now()` times.
  */
 export class Connection implements AsyncDisposable {
   readonly #server: string;
@@ -31,33 +33,33 @@ export class Connection implements AsyncDisposable {
   #dialling: Promise<NatsConnection> | undefined;
   #isDisposed = false;
 
-  /** @param url - `nats://127.0.0.1:4222`, or with any other scheme */
+  /** @param url - such as `nats://127.0.0.1:4222`; the scheme is ignored */
   constructor(url: string) {
     this.#server = new URL(url).host;
   }
 
-  /** What the server said of itself; undefined while no connection is open. */
+  /** The server's INFO message, or undefined while no connection is open. */
   get server(): ServerInfo | undefined {
     return this.#open?.info;
   }
 
-  /** @throws StepError when there is no answer */
+  /** @throws StepError when there is no response */
   async ask({ subject, body, headers = {}, isChange }: Request, endMs: number): Promise<Msg> {
     const nats = await driver();
     const open = this.#open?.isClosed() === false ? this.#open : await this.#connect(endMs);
     const timeout = Math.ceil(endMs - performance.now());
-    if (timeout <= 0) throw new StepError('fail', 'not sent in time');
+    if (timeout <= 0) throw new StepError('fail', 'timed out before sending');
     const sent = nats.headers();
     for (const [name, value] of Object.entries(headers)) sent.set(name, value);
     try {
       const options = sent.keys().length === 0 ? { timeout } : { timeout, headers: sent };
       return await open.request(subject, body, options);
     } catch (error) {
-      // The server says "no responders" when it has delivered the message to nobody, and it keeps no copy.
+      // "No responders" means that the server delivered the message nowhere and kept no copy.
       if (error instanceof nats.RequestError && error.isNoResponders()) {
         throw new StepError('fail', 'no responders');
       }
-      // After a time-out or a lost connection the message may be on its way.
+      // After a timeout or a lost connection, the message may still be delivered.
       throw new StepError(isChange ? 'info' : 'fail', messageOf(error));
     }
   }
@@ -67,7 +69,7 @@ export class Connection implements AsyncDisposable {
     await this.#open?.close();
   }
 
-  /** No request is sent before the handshake is over, so every failure here is certain. */
+  /** No request is sent before the handshake completes, so every failure here is definite. */
   async #connect(endMs: number): Promise<NatsConnection> {
     if (this.#isDisposed) throw new StepError('fail', 'the client is closed');
     this.#dialling ??= this.#dial().finally(() => (this.#dialling = undefined));
@@ -77,7 +79,7 @@ export class Connection implements AsyncDisposable {
     try {
       return await Promise.race([this.#dialling, late.promise]);
     } catch (error) {
-      throw new StepError('fail', `not connected: ${messageOf(error)}`);
+      throw new StepError('fail', `connection failed: ${messageOf(error)}`);
     }
   }
 

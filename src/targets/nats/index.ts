@@ -15,7 +15,7 @@ import { BUCKET, QUEUES } from './streams.ts';
 
 const unknownFix = (): string => 'remove --set; to enable direct get, pass --read-mode direct';
 
-/** NATS JetStream: a key-value bucket, and a stream of queues. */
+/** Creates the NATS JetStream target, with a key-value bucket and a stream for queues. */
 export function makeNatsTarget(): Target & LaunchableTarget {
   let streams = new StreamProbe();
   return {
@@ -28,12 +28,12 @@ export function makeNatsTarget(): Target & LaunchableTarget {
     fatalPatterns: [/^panic: /, /^fatal error: /, /\[FTL\]/],
     promises,
     launch(request) {
-      // All commands are made before a cluster starts, and a new cluster has no streams.
+      // A launch means a new cluster, which has no streams yet.
       streams = new StreamProbe();
       return natsNode(request, requireProgram('nats', request.version));
     },
     resolveSettings: defineSettings('nats', 'GONG-E440', {}, { unknownFix }).resolve,
-    // Fixed in the server: a follower waits for four to nine seconds.
+    // The server's election timeout is fixed at four to nine seconds.
     electionTimeoutNsMax: () => 9 * SECOND,
     probe: (url, timeoutNs) => streams.probe(url, timeoutNs),
     connect(url, options) {
@@ -43,16 +43,16 @@ export function makeNatsTarget(): Target & LaunchableTarget {
   };
 }
 
-/** NATS orders all writes through Raft. It serves reads without asking a quorum. */
+/** NATS orders all writes through Raft, but serves reads without contacting a quorum. */
 function promises({ readMode, model }: PromiseContext): ConsistencyPromise {
   if (model === 'queue') {
-    const note = 'the leader asks no quorum before it reports an empty queue';
+    const note = 'the leader reports an empty queue without contacting a quorum';
     const weaknesses = [{ allows: ['stale-read'], note }] as const;
     return { consistency: 'linearizable', models: MODELS, weaknesses };
   }
   const note =
     readMode === 'direct'
-      ? 'any replica answers reads from its own copy, which may be behind'
-      : 'the leader asks no quorum before a read, so it may answer with old data when leaders change';
+      ? 'any replica serves reads from its own copy, which may be stale'
+      : 'the leader serves reads without contacting a quorum, so they may be stale during a leader change';
   return { consistency: 'weaker', models: MODELS, allows: ['stale-read'], note };
 }

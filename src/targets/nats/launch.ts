@@ -1,10 +1,10 @@
 import type { LaunchRequest, LaunchSpec } from '../../contracts/target.ts';
 import type { FoundProgram } from '../install/find.ts';
 
-/** An address of this machine on which no node listens. */
+/** A loopback address on which no node listens. */
 const DEAD_END = '127.0.0.2';
 
-/** The command of one server with JetStream. */
+/** Returns the command of one server with JetStream enabled. */
 export function natsNode(request: LaunchRequest, { file, env }: FoundProgram): LaunchSpec {
   const { node, dataDir, host, clientPort, peers } = request;
   const args = [
@@ -23,7 +23,7 @@ function clusterFlags({ host, peerPort, peers }: LaunchRequest): readonly string
     '--cluster_name=gong',
     `--cluster=nats://${host}:${peerPort}`,
     `--routes=${peers.map((peer) => `nats://${peer.host}:${peer.port}`).join(',')}`,
-    // Servers pass on each other's addresses and dial them. The real one would lead around the links.
+    // Servers gossip and dial advertised addresses, and a real one would bypass the links.
     `--cluster_advertise=${DEAD_END}:${peerPort}`,
   ];
 }

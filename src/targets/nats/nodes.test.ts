@@ -3,20 +3,20 @@ import { present } from '../../dev/testing/present.ts';
 import { checkQueue, checkRegister, eventually, ThreeNodes } from '../testing/three-nodes.ts';
 import { makeNatsTarget } from './index.ts';
 
-describe.runIf(await present('nats'))('three servers of NATS', () => {
+describe.runIf(await present('nats'))('a NATS cluster of three servers', () => {
   const servers = new ThreeNodes(makeNatsTarget());
   beforeAll(() => servers.start());
   afterAll(() => servers[Symbol.asyncDispose]());
 
-  test('a stream gives each element of a queue once, the oldest first', async () => {
+  test('a stream delivers each queue element once, oldest first', async () => {
     await expect(checkQueue(servers, 'leader')).resolves.toBeUndefined();
   });
 
-  test('a key of the bucket is written, compared and deleted through any server', async () => {
+  test('a bucket key can be written, compared and deleted through any server', async () => {
     await expect(checkRegister(servers, 'leader')).resolves.toBeUndefined();
   });
 
-  test('direct get finds a key absent, and later its value', async () => {
+  test('direct get reads a key as absent, and later reads its written value', async () => {
     const { leader, follower } = await servers.settled();
     const operate = servers.on(servers.newKey(), 'register', 'direct');
     const read = () => operate(follower, 'read');
@@ -25,7 +25,7 @@ describe.runIf(await present('nats'))('three servers of NATS', () => {
     await eventually(async () => expect(await read()).toEqual({ type: 'ok', value: 1 }));
   });
 
-  test("the stream's leader behind a cut is replaced in a higher term", async () => {
+  test('a partitioned stream leader is replaced in a higher term', async () => {
     const { leader, followers, term } = await servers.settled();
     await using _cut = await servers.isolate(leader);
     expect((await servers.settled(followers)).term).toBeGreaterThan(term);

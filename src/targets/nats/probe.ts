@@ -8,25 +8,27 @@ import { BUCKET, configOf, QUEUES, type Stream } from './streams.ts';
 import { Terms } from './terms.ts';
 
 const STREAM_NOT_FOUND = 10_059;
-/** NATS allows no more. */
+/** The maximum number of replicas that NATS allows. */
 const REPLICAS_MAX = 5;
-/** Three heartbeats. */
+/** A replica counts as disconnected after three missed heartbeats. */
 const SILENCE_NS_MAX = 3 * SECOND;
-/** Time for a creation to finish before another probe asks for it. */
+/** The time allowed for a stream creation before another probe retries it. */
 const CREATION_PAUSE_MS = 1_000;
 
-/** Creates the streams of one cluster, and tells who leads the one that clients use. */
+/** Creates a cluster's streams, and reports the leader of the stream that clients use. */
 export class StreamProbe {
-  /** Each stream has a leader of its own. */
+  /** The stream whose leader is reported. Each stream has its own leader. */
   watched: Stream = BUCKET;
   readonly #terms = new Terms();
   readonly #urls = new Set<string>();
-  /** Streams that were seen with a leader. One that vanishes later is not created again: that would hide the loss. */
+  /**
+   * Streams that have had a leader. A lost stream is not recreated, as that would hide the loss.
+   */
   readonly #seen = new Set<Stream>();
   readonly #createdAtMs = new Map<Stream, number>();
   #creationError: NonNullable<Reply['error']> | undefined;
 
-  /** A server serves when the stream's leader answers through it. */
+  /** A server counts as serving when the stream's leader responds through it. */
   async probe(url: string, timeoutNs: number): Promise<NodeStatus | ProbeFailure> {
     this.#urls.add(url);
     const endMs = performance.now() + timeoutNs / MILLISECOND;
@@ -58,7 +60,7 @@ export class StreamProbe {
       reply = await askApi(ask, { subject, body, isChange: false });
       this.#creationError = reply.error;
     } else if (reply.error?.err_code === STREAM_NOT_FOUND) {
-      // The error of the last creation says why the stream is missing.
+      // The last creation error explains why the stream is missing.
       reply = { error: this.#creationError ?? reply.error };
     }
     requireLeader(stream, reply);
@@ -72,7 +74,7 @@ export class StreamProbe {
     const leader = cluster?.leader ?? server;
     const silenceNs = cluster?.replicas?.find(({ name }) => name === server)?.active;
     if (silenceNs !== undefined && (silenceNs === 0 || silenceNs > SILENCE_NS_MAX)) {
-      return { failure: `the stream's leader ${leader} does not hear from this replica` };
+      return { failure: `the stream's leader ${leader} has lost contact with this replica` };
     }
     const role = leader === server ? 'leader' : 'follower';
     return { id: server, role, leader, version, term: this.#terms.of({ server, leader }) };
@@ -85,7 +87,7 @@ function infoOf({ name }: Stream): Request {
 
 function requireLeader(stream: Stream, reply: Reply): void {
   if (reply.error !== undefined || reply.state === undefined) throw errorOf(infoOf(stream), reply);
-  // A server without a cluster names no leader.
+  // A standalone server reports no leader.
   if (reply.cluster !== undefined && reply.cluster.leader === undefined) {
     throw new StepError('fail', `the stream ${stream.name} has no leader`);
   }

@@ -1,7 +1,6 @@
 /**
- * A queue is a subject of a stream. The client that deletes a message has taken it.
- *
- * Consumers are not used: they deliver at least once, and the queue model allows no second delivery.
+ * A queue is a subject of a stream, and the client that deletes a message has dequeued it.
+ * Consumers are unsuitable: they deliver at least once, and the queue model forbids duplicates.
  */
 import type { Attempted } from '../../raft/client/session-client.ts';
 import { done } from '../stepwise/client.ts';
@@ -17,7 +16,7 @@ export async function enqueue(ask: Ask, key: string, element: string): Promise<A
   return done();
 }
 
-/** Goes on to the next message when another client was faster, until the operation's deadline. */
+/** Tries the next message if another client was faster, until the operation's deadline. */
 export async function dequeue(ask: Ask, key: string): Promise<Attempted> {
   const subject = subjectOf(QUEUES, key);
   for (let seq = 1; ;) {
@@ -35,7 +34,7 @@ export async function dequeue(ask: Ask, key: string): Promise<Attempted> {
   }
 }
 
-/** The leader says either when it applies the deletion and finds no message: this request removed nothing. */
+/** Either error means that the leader found no message, so this request deleted nothing. */
 function wasGone({ error }: Reply): boolean {
   if (error?.err_code === SEQUENCE_NOT_FOUND) return true;
   return error?.err_code === DELETE_FAILED && error.description === 'no message found';

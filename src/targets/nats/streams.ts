@@ -20,13 +20,13 @@ export const BUCKET: Stream = {
 
 export const QUEUES: Stream = { name: 'gong-queues', prefix: 'gong.queues', options: {} };
 
-/** A key becomes one token. Dots, wildcards and spaces would have a meaning in a subject. */
+/** Escapes a key into one subject token, because dots, wildcards and spaces are special. */
 export function subjectOf({ prefix }: Stream, key: string): string {
   const token = key.replace(/[^\w-]/gu, (character) => `=${character.codePointAt(0)}=`);
   return `${prefix}.${token === '' ? '=' : token}`;
 }
 
-/** The body of the request that creates a stream. */
+/** Returns the body of the request that creates a stream. */
 export function configOf({ name, prefix, options }: Stream, replicas: number): string {
   const subjects = [`${prefix}.>`];
   return JSON.stringify({ name, subjects, storage: 'file', num_replicas: replicas, ...options });

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
 import { Terms } from './terms.ts';
 
-/** Each report is a server and the leader that it names. */
+/** Each report is two letters: a server, and the leader that the server reports. */
 function termsOf(...reports: readonly string[]): number[] {
   const terms = new Terms();
   return reports.map((report) => terms.of({ server: report.charAt(0), leader: report.charAt(1) }));
 }
 
-test('a replaced leader that still names itself stays in its old term', () => {
+test('a deposed leader that still reports itself stays in its old term', () => {
   expect(termsOf('aa', 'ba', 'bb', 'aa', 'cb', 'aa', 'ab')).toEqual([1, 1, 2, 1, 2, 1, 2]);
 });
 

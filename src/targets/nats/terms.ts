@@ -1,12 +1,12 @@
-/** Numbers the leaders of a stream in the order in which they are seen. NATS tells clients no Raft term. */
+/** Numbers a stream's leaders in the order observed, because NATS does not expose Raft terms. */
 export class Terms {
   readonly #byLeader = new Map<string, number>();
   readonly #byServer = new Map<string, number>();
   #highest = 0;
 
   /**
-   * The term of the leader that a server names. A replaced leader keeps its old term while it is cut off. It
-   * gets a new one when a server names it that has named a later leader before.
+   * Returns the term of the leader that a server reports. A deposed leader retains its term while
+   * it is partitioned, and gets a new one when a server that knew a later leader reports it again.
    */
   of({ server, leader }: { readonly server: string; readonly leader: string }): number {
     const known = this.#byLeader.get(leader);

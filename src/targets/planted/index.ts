@@ -7,7 +7,7 @@ import type { PlantedStore } from './stores.ts';
 
 const PROGRAM = fileURLToPath(new URL('./main.ts', import.meta.url));
 
-/** A planted store as a target: one process, spoken to by the clients of the Raft node. */
+/** Wraps a store with a planted bug as a single-process target that uses the Raft node's client. */
 export function makePlantedTarget({ name, promises }: PlantedStore): Target {
   return {
     name: 'planted-store',
@@ -38,13 +38,12 @@ export function makePlantedTarget({ name, promises }: PlantedStore): Target {
   };
 }
 
-/** GONG-E504. */
 export function notForPlantedStore(name: string, what: string): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E504',
-    what: `--defect ${name} does not go with ${what}`,
-    why: 'a planted store is one process without settings, which keeps its data in memory',
-    fix: `leave ${what} out`,
+    what: `--defect ${name} cannot be combined with ${what}`,
+    why: 'a store with a planted bug is a single in-memory process without settings',
+    fix: `remove ${what}`,
   });
 }

@@ -1,4 +1,4 @@
-// The process of a planted store: `main.ts NAME PORT`. It answers `POST /txn` as the Raft node does.
+// Runs a store with a planted bug: `main.ts NAME PORT`. It serves the Raft node's `POST /txn`.
 import { createServer, type IncomingMessage } from 'node:http';
 import { json } from 'node:stream/consumers';
 import { setTimeout } from 'node:timers/promises';
@@ -9,7 +9,7 @@ import { type Session, Store } from './store.ts';
 import { PLANTED_STORES } from './stores.ts';
 
 const [name = '', port] = process.argv.slice(2);
-const { rules, source } = defined(PLANTED_STORES.get(name), `there is a planted store ${name}`);
+const { rules, source } = defined(PLANTED_STORES.get(name), `${name} is a known planted store`);
 const random = makeRandom(name);
 const store = new Store(rules, random, () => setTimeout(random.integer(1, 3)));
 const sessions = new WeakMap<object, Session>();

@@ -1,25 +1,26 @@
-/** How the store keeps transactions apart. A planted store changes a few of these. */
+/** The store's concurrency control rules. Each planted bug changes a few of them. */
 export interface Rules {
-  /** A transaction reads the state in which it began, or the newest one. */
+  /** Whether a transaction reads the snapshot from its start, or the newest state. */
   readonly reads: 'snapshot' | 'newest';
-  /** Writes become visible together at the commit, or each at once. */
+  /** Whether writes become visible together at commit, or each immediately. */
   readonly writes: 'at-commit' | 'in-place';
   /** Which keys a transaction locks before it begins. */
   readonly locks: 'none' | 'written' | 'used';
-  /** A transaction that writes aborts when one of these keys has changed. */
+  /** Which keys abort a writing transaction if another transaction has changed them. */
   readonly validates: 'used' | 'written' | 'none';
-  /** False: a change between the read of a key and its write goes unnoticed. */
+  /** If false, a change between a key's read and its write goes undetected. */
   readonly remembersReads: boolean;
   readonly seesOwnWrites: boolean;
-  /** Some transactions abort at their end, as after a broken constraint. */
+  /** Whether some transactions abort at their end, as after a constraint violation. */
   readonly aborts: 'never' | 'with-rollback' | 'without-rollback';
-  /** Some appends are applied twice. */
+  /** Whether some appends are applied twice. */
   readonly repeatsAppends: boolean;
   /**
-   * Who answers transactions that only read. `lagging`: a replica that is some commits behind.
-   * `lagging-in-session`: the same, but never behind what this connection has seen. `two-sites`: one
-   * of two sites, each of which owns half of the keys and lags on the others. `first-writes`: a cache
-   * that takes only the first write of each transaction to a key.
+   * The replica that serves read-only transactions:
+   * - `lagging` is a few commits behind.
+   * - `lagging-in-session` also lags, but never behind what this connection has seen.
+   * - `two-sites` is one of two sites, each of which owns half of the keys and lags on the rest.
+   * - `first-writes` is a cache of only the first write of each transaction to a key.
    */
   readonly replica: 'none' | 'lagging' | 'lagging-in-session' | 'two-sites' | 'first-writes';
 }

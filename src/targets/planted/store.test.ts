@@ -19,13 +19,13 @@ async function judged(
   const reader = new TransactionReader();
   expect(reader.push(Buffer.from(linesOf(await recordPlanted(run))))).toBeUndefined();
   const read = reader.finish();
-  assert(read.ok, 'the history is whole');
+  assert(read.ok, 'the history is complete');
   const result = judgeIsolation(read.history, level);
   assert(!('message' in result), 'values are unique');
   return result;
 }
 
-test.each(BROKEN)('$name breaks $promises by $anomaly', async (store) => {
+test.each(BROKEN)('the planted store $name violates $promises with the anomaly $anomaly', async (store) => {
   const { name, workload, promises, anomaly } = store;
   for (const seed of ['1', '2']) {
     const { anomalies } = await judged({ store: name, workload, seed }, promises);
@@ -41,7 +41,7 @@ test.each([
   ['txn-g-single', 'read-committed'],
   ['txn-lost-update', 'read-committed'],
   ['txn-g1c', 'read-uncommitted'],
-] as const)('%s keeps %s under every workload', async (store, level) => {
+] as const)('the planted store %s satisfies %s under every workload', async (store, level) => {
   for (const workload of WORKLOADS) {
     const { valid, completed, anomalies } = await judged({ store, workload }, level);
     expect(

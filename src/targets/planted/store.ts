@@ -7,31 +7,31 @@ import { operate } from '../../raft/kv/values.ts';
 import type { Rules } from './rules.ts';
 import { type Version, Versions } from './versions.ts';
 
-/** How many revisions a replica is behind. */
+/** The number of revisions by which a replica lags. */
 const LAG = 5;
-/** The share of aborts and of repeated appends, where the rules have them. */
+/** The probability of an abort or a repeated append, if the rules enable them. */
 const MISHAP_SHARE = 0.2;
 
-/** One connection. */
+/** The state of one client connection. */
 export interface Session {
-  /** The newest revision that it has seen. */
+  /** The newest revision that the client has seen. */
   revision: number;
 }
 
-/** A transaction under way. */
+/** A transaction in progress. */
 interface Attempt {
-  /** The version of a key that it reads. */
+  /** Returns the version of a key that the transaction reads. */
   readonly view: (key: string) => Version;
-  /** The first version that it saw of each key. */
+  /** The first version of each key that the transaction read. */
   readonly seen: Map<string, Version>;
-  /** The last value that it wrote to each key, and the first. */
+  /** The last and the first value that the transaction wrote to each key. */
   readonly written: Map<string, Value>;
   readonly firstWritten: Map<string, Value>;
 }
 
 /**
- * A store in memory whose transactions run step by step, between the steps of others. No answer is
- * made up: anomalies come from the rules and from how transactions interleave.
+ * An in-memory store whose transactions interleave step by step. Results are never faked: anomalies
+ * arise from the rules and the interleaving.
  */
 export class Store {
   readonly #rules: Rules;
@@ -39,10 +39,10 @@ export class Store {
   readonly #pause: () => Promise<unknown>;
   readonly #versions = new Versions();
   readonly #cache = new Versions();
-  /** By key: resolves when the last transaction that asked for its lock has ended. */
+  /** For each key, resolves when the last transaction that requested its lock has ended. */
   readonly #locks = new Map<string, Promise<void>>();
 
-  /** @param pause - lets other transactions take steps */
+  /** @param pause - yields to other transactions */
   constructor(rules: Rules, random: Random, pause: () => Promise<unknown>) {
     this.#rules = rules;
     this.#random = random;
@@ -75,7 +75,7 @@ export class Store {
     return { applied: true, value: answers };
   }
 
-  /** Asks for all locks at once, so transactions cannot deadlock. */
+  /** Requests all locks at once, so transactions cannot deadlock. */
   async #lock(operations: readonly Operation[]): Promise<Disposable> {
     const used = operations.map(({ key }) => key);
     const written = operations.flatMap(({ type, key }) => (type === 'get' ? [] : [key]));

@@ -1,11 +1,11 @@
 import type { IsolationLevel } from '../../../checker/index.ts';
 import { CORRECT, type Rules } from './rules.ts';
 
-/** A store that runs transactions at a weaker level than it promises. */
+/** A store whose transactions have a weaker isolation level than it claims. */
 export interface PlantedStore {
-  /** For `--defect`. */
+  /** The value for `--defect`. */
   readonly name: string;
-  /** What the checker must find; undefined for the correct store. */
+  /** The anomaly that the checker must find, or undefined for the correct store. */
   readonly anomaly: string | undefined;
   readonly promises: IsolationLevel;
   /** The workload that shows the anomaly best. */
@@ -32,8 +32,8 @@ const STORES: readonly PlantedStore[] = [
     anomaly: 'G1a',
     promises: 'read-committed',
     workload: 'long-fork',
-    clientSees: 'what a transaction wrote before it was rolled back',
-    source: 'a store that lets reads pass the locks of transactions that may abort',
+    clientSees: 'a write of a transaction that was later rolled back',
+    source: 'a store whose reads ignore the locks of transactions that may abort',
     rules: { ...IN_PLACE, locks: 'written', aborts: 'with-rollback' },
   },
   {
@@ -41,7 +41,7 @@ const STORES: readonly PlantedStore[] = [
     anomaly: 'G1b',
     promises: 'read-committed',
     workload: 'list-append',
-    clientSees: 'a state from the middle of another transaction',
+    clientSees: 'an intermediate state of another transaction',
     source: 'a store that caches only the first write of a transaction to a key',
     rules: { ...CORRECT, replica: 'first-writes' },
   },
@@ -51,7 +51,7 @@ const STORES: readonly PlantedStore[] = [
     promises: 'read-committed',
     workload: 'list-append',
     clientSees: "two transactions that each read the other's write",
-    source: 'a store that locks what it writes, and not what it reads',
+    source: 'a store that locks keys for writes but not for reads',
     rules: { ...IN_PLACE, locks: 'written' },
   },
   {
@@ -59,7 +59,7 @@ const STORES: readonly PlantedStore[] = [
     anomaly: 'G-single',
     promises: 'snapshot-isolation',
     workload: 'list-append',
-    clientSees: 'one write of a transaction, and not its other',
+    clientSees: "only one of a transaction's two writes",
     source: 'a store that takes a new snapshot for each read',
     rules: { ...CORRECT, reads: 'newest', validates: 'written' },
   },
@@ -69,7 +69,7 @@ const STORES: readonly PlantedStore[] = [
     promises: 'snapshot-isolation',
     workload: 'long-fork',
     clientSees: 'two independent writes in opposite orders',
-    source: "a store that has two sites, each of which gets the other's writes late",
+    source: "a store with two sites that receive each other's writes late",
     rules: { ...CORRECT, replica: 'two-sites' },
   },
   {
@@ -78,7 +78,7 @@ const STORES: readonly PlantedStore[] = [
     promises: 'serializable',
     workload: 'write-skew',
     clientSees: "two transactions that each missed the other's write",
-    source: 'a store that gives snapshot isolation',
+    source: 'a store that provides only snapshot isolation',
     rules: { ...CORRECT, validates: 'written' },
   },
   {
@@ -87,7 +87,7 @@ const STORES: readonly PlantedStore[] = [
     promises: 'snapshot-isolation',
     workload: 'write-skew',
     clientSees: 'two transactions that read one version of a key and both wrote it',
-    source: 'a store that gives read committed',
+    source: 'a store that provides only read committed',
     rules: { ...CORRECT, reads: 'newest', validates: 'written', remembersReads: false },
   },
   {
@@ -104,8 +104,8 @@ const STORES: readonly PlantedStore[] = [
     anomaly: 'internal',
     promises: 'snapshot-isolation',
     workload: 'list-append',
-    clientSees: 'a read without what its own transaction wrote',
-    source: 'a store that buffers writes where reads do not look',
+    clientSees: "a read that misses its own transaction's write",
+    source: "a store whose reads ignore the transaction's write buffer",
     rules: { ...CORRECT, seesOwnWrites: false },
   },
   {
@@ -113,7 +113,7 @@ const STORES: readonly PlantedStore[] = [
     anomaly: 'incompatible-order',
     promises: 'read-committed',
     workload: 'list-append',
-    clientSees: 'two versions of a list of which neither continues the other',
+    clientSees: 'two versions of a list, neither of which is a prefix of the other',
     source: 'a store that lets the last commit overwrite the whole list',
     rules: { ...CORRECT, validates: 'none' },
   },
@@ -122,7 +122,7 @@ const STORES: readonly PlantedStore[] = [
     anomaly: 'duplicate-elements',
     promises: 'read-committed',
     workload: 'list-append',
-    clientSees: 'an element twice that was appended once',
+    clientSees: 'a duplicate of an element that was appended once',
     source: 'a store that repeats some appends',
     rules: { ...CORRECT, repeatsAppends: true },
   },
@@ -131,8 +131,8 @@ const STORES: readonly PlantedStore[] = [
     anomaly: 'G-single-process',
     promises: 'strong-session-serializable',
     workload: 'list-append',
-    clientSees: 'a state from before their own last commit',
-    source: 'a store that reads from a replica that lags',
+    clientSees: "a state from before the client's own last commit",
+    source: 'a store that reads from a lagging replica',
     rules: { ...CORRECT, replica: 'lagging' },
   },
   {
@@ -140,7 +140,7 @@ const STORES: readonly PlantedStore[] = [
     anomaly: 'G-single-realtime',
     promises: 'strict-serializable',
     workload: 'list-append',
-    clientSees: 'a state without what another client had committed before',
+    clientSees: "a state that lacks another client's earlier commit",
     source: "a store that reads from a replica that waits only for the client's own commits",
     rules: { ...CORRECT, replica: 'lagging-in-session' },
   },
@@ -149,8 +149,8 @@ const STORES: readonly PlantedStore[] = [
     anomaly: undefined,
     promises: 'strict-serializable',
     workload: 'list-append',
-    clientSees: 'nothing wrong: this is the control for the other planted stores',
-    source: 'a store that keeps all its rules',
+    clientSees: 'no anomaly: this is the control for the other planted stores',
+    source: 'a correct store',
     rules: CORRECT,
   },
 ];

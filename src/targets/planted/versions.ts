@@ -2,24 +2,24 @@ import type { Value } from '../../raft/kv/value.ts';
 
 export interface Version {
   readonly value: Value;
-  /** The revision that wrote it. */
+  /** The revision that wrote this value. */
   readonly revision: number;
 }
 
 const ABSENT: Version = { value: null, revision: 0 };
 
-/** All values that keys have had. */
+/** A multi-version store of every value that each key has had. */
 export class Versions {
   readonly #byKey = new Map<string, Version[]>();
-  /** Counts the calls of `install`. */
+  /** The newest revision, which each `install` increments. */
   revision = 0;
 
-  /** @param revision - by default the newest */
+  /** Returns a key's version at a revision, by default the newest. */
   at(key: string, revision: number = Infinity): Version {
     return this.#byKey.get(key)?.findLast((its) => its.revision <= revision) ?? ABSENT;
   }
 
-  /** Makes these values visible together. */
+  /** Makes these values visible atomically, as a new revision. */
   install(values: Iterable<readonly [string, Value]>): void {
     this.revision++;
     for (const [key, value] of values) {

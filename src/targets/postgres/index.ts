@@ -15,7 +15,7 @@ import { COCKROACH_LEVELS, requireLevel, setLevel, YUGABYTE_LEVELS } from './iso
 import { containerNode, localNode } from './launch.ts';
 import { isYugabyteOutcomeUnknown, POSTGRES_WIRE } from './wire.ts';
 
-/** What all systems on PostgreSQL's protocol share. */
+/** The defaults shared by all systems that use PostgreSQL's protocol. */
 export const COMMON: Pick<SqlSystem, 'wire' | 'levels' | 'documented' | 'prepare' | 'readVersion'> =
   {
     wire: POSTGRES_WIRE,
@@ -26,15 +26,15 @@ export const COMMON: Pick<SqlSystem, 'wire' | 'levels' | 'documented' | 'prepare
     readVersion: async (query) => (await query('SHOW server_version')).value?.split(' ')[0],
   };
 
-/** A primary shows commits in the order in which they leave its process array, a standby in the order of the log. */
+/** A primary exposes commits in the order they leave its process array; a standby, in WAL order. */
 const COMMIT_ORDER: Weakness = {
   allows: ['long-fork'],
-  note: 'a standby may show concurrent commits in another order than the primary',
+  note: 'a standby may expose concurrent commits in a different order than the primary',
 };
 
 export const FATAL_PATTERNS: readonly RegExp[] = [/\bPANIC: /, /^TRAP: /];
 
-/** PostgreSQL: one primary, which is never replaced. Every further node is a hot standby. */
+/** Creates the PostgreSQL target: one primary without failover, plus hot standbys. */
 export function makePostgresTarget(): Target {
   return sqlTarget({
     ...COMMON,
@@ -58,7 +58,10 @@ export function makePostgresTarget(): Target {
   });
 }
 
-/** CockroachDB documents linearizable keys and serializable transactions, but not strict ones. */
+/**
+ * CockroachDB documents linearizable keys and serializable, but not strictly serializable,
+ * transactions.
+ */
 export function makeCockroachTarget(): Target {
   return sqlTarget({
     ...COMMON,
@@ -76,7 +79,7 @@ export function makeCockroachTarget(): Target {
   });
 }
 
-/** YugabyteDB, through YSQL. */
+/** Creates the YugabyteDB target, which uses the YSQL interface. */
 export function makeYugabyteTarget(): Target {
   return sqlTarget({
     ...COMMON,
@@ -110,8 +113,8 @@ function withStandbys(tunables: Tunables): Documented {
       allows: ['stale-read'],
       note:
         tunables['replication'] === 'apply'
-          ? 'a standby shows a write before the primary and other standbys do'
-          : 'a standby answers reads from what it has replayed',
+          ? 'a standby may expose a write before the primary and other standbys do'
+          : 'a standby serves reads from the WAL that it has replayed so far',
     },
   };
 }
@@ -126,7 +129,7 @@ export async function readDurability(query: Query): Promise<ServerSettings> {
   return settings;
 }
 
-/** PostgreSQL's manual, "Non-Durable Settings". */
+/** Returns the weaknesses listed in PostgreSQL's manual under "Non-Durable Settings". */
 export function durabilityWeaknesses(servers: ServerSettings): readonly Weakness[] {
   return DURABILITY_SETTINGS.filter((name) => isOnAnyServer(servers, name, 'off')).map((name) => ({
     allows: AFTER_LOST_COMMITS,

@@ -2,7 +2,7 @@ import { UserError } from '../../lib/user-error.ts';
 import { type Query, spelled, type SqlLevel } from '../sql/wire.ts';
 import { POSTGRES_WIRE } from './wire.ts';
 
-/** How a system that may replace a requested isolation level reports the level in force. */
+/** Describes how to read the effective isolation level of a system that may substitute another. */
 export interface LevelSource {
   /** Gong uses the first query that the server knows. */
   readonly queries: readonly string[];
@@ -12,7 +12,7 @@ export interface LevelSource {
 
 const SHOW_LEVEL = 'SHOW transaction_isolation';
 
-/** A disabled level runs as serializable. */
+/** CockroachDB runs a disabled level as serializable. */
 export const COCKROACH_LEVELS: LevelSource = {
   queries: [SHOW_LEVEL],
   remedies: {
@@ -21,7 +21,7 @@ export const COCKROACH_LEVELS: LevelSource = {
   },
 };
 
-/** A disabled read committed runs as repeatable read. */
+/** YugabyteDB runs read committed as repeatable read unless it is enabled. */
 export const YUGABYTE_LEVELS: LevelSource = {
   queries: [
     'SELECT yb_get_effective_transaction_isolation_level()',

@@ -1,4 +1,4 @@
-/** Sets up the data of one PostgreSQL node, and runs it behind a relay: `node keeper.ts JSON`. */
+/** Initializes one PostgreSQL node and runs it behind a relay. Usage: `node wrapper.ts JSON`. */
 import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -9,7 +9,7 @@ import type { KeptPostgres } from './launch.ts';
 import { accessFor } from './other-user.ts';
 import { releaseSharedMemory } from './shared-memory.ts';
 
-// Gong's own launch wrote it.
+// Gong generated this argument, so it needs no validation.
 const kept = JSON.parse(process.argv[2] ?? '') as KeptPostgres;
 const home = path.join(kept.dataDir, 'postgres');
 mkdirSync(home, { recursive: true });
@@ -20,7 +20,7 @@ const steps = new Steps({
   ...access.options,
   cwd: '/',
   env: { ...Object.fromEntries(inherited), ...access.programs.env, LC_ALL: 'C', TZ: 'GMT' },
-  // After SIGTERM the server would wait until all clients have left.
+  // After SIGTERM, the server would wait until all clients have disconnected.
   stopSignal: 'SIGINT',
 });
 const program = (name: string): string => path.join(access.programs.folder, name);
@@ -30,19 +30,19 @@ const lockFile = path.join(data, 'postmaster.pid');
 
 await relay(kept.behindLinks, () => open(kept.server));
 if (!existsSync(data)) {
-  // A node that is killed in the middle of this begins again.
+  // Use a draft directory, so that a node that is killed meanwhile starts over.
   rmSync(draft, { recursive: true, force: true });
   await (kept.primary === undefined ? createPrimary() : copyPrimary(kept.primary));
   renameSync(draft, data);
 }
-// The last server is gone, but its pid may belong to a zombie or to another process now.
+// The previous server has exited, but its pid may now belong to a zombie or another process.
 rmSync(lockFile, { force: true });
 void releaseSharedMemory(lockFile, access);
 process.exit(
   await steps.run(program('postgres'), ['-D', path.join(access.home, 'data'), ...kept.args]),
 );
 
-/** Only a user without special rights may log in: a superuser could run commands on this machine. */
+/** Only an unprivileged user may log in, because a superuser could run commands on this machine. */
 async function createPrimary(): Promise<void> {
   const flags = ['--username=postgres', '--auth=reject', '--encoding=UTF8', '--no-sync'];
   await steps.must(program('initdb'), [...inDraft, ...flags]);
@@ -53,11 +53,11 @@ async function createPrimary(): Promise<void> {
     ['--single', ...inDraft, '-F', '-c', 'exit_on_error=on', 'postgres'],
     `CREATE ROLE ${OWN_NAME} LOGIN REPLICATION\nCREATE DATABASE ${OWN_NAME} OWNER ${OWN_NAME}\n`,
   );
-  // A fault of the disk must find the first state on it.
+  // Sync the initial state, so that a disk fault cannot lose it.
   await steps.must(program('initdb'), [...inDraft, '--sync-only']);
 }
 
-/** Tries until the primary is up. */
+/** Takes a base backup of the primary, retrying until the primary is up. */
 async function copyPrimary(primary: string): Promise<void> {
   const args = [...inDraft, '--dbname', primary, '--checkpoint=fast', '--no-password'];
   while ((await steps.run(program('pg_basebackup'), args)) !== 0) await sleep(300);

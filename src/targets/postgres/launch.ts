@@ -14,52 +14,51 @@ export const SERVER_OPTIONS = {
   unix_socket_directories: '',
   max_connections: 500,
   max_wal_senders: 40,
-  // Files in the data directory, so that a killed server leaves nothing in /dev/shm.
+  // Use files in the data directory, so that a killed server leaves nothing in /dev/shm.
   dynamic_shared_memory_type: 'mmap',
-  // A backend that crashes ends the node, and so the run reports it.
+  // A backend crash must stop the node, so that the run reports it.
   restart_after_crash: 'off',
   // Workloads deadlock often. With the default of a second, clients would mostly wait.
   deadlock_timeout: '20ms',
-  // The history has every aborted transaction already. LOG, FATAL and PANIC remain.
+  // The history already records aborted transactions. LOG, FATAL and PANIC are still logged.
   log_min_messages: 'log',
-  // Fetched packages come without LLVM.
+  // The fetched packages do not include LLVM.
   jit: 'off',
 };
 
-/** Where `postgres`, `initdb` and `pg_basebackup` are. */
+/** The location of `postgres`, `initdb` and `pg_basebackup`. */
 export interface Programs {
-  /** Empty when they are in PATH. */
+  /** Empty when the programs are in PATH. */
   readonly folder: string;
   readonly env: Readonly<Record<string, string>>;
-  /** Where their packages are unpacked, if Gong fetched them. */
+  /** The directory of the unpacked packages, if Gong fetched them. */
   readonly root?: string | undefined;
-  /** What the node needs below `root`, beside PostgreSQL and libraries. */
+  /** Other directories under `root` that the node needs, besides PostgreSQL and libraries. */
   readonly moreFolders?: readonly string[];
 }
 
-/** What `keeper.ts` is told. */
+/** The argument of `wrapper.ts`. */
 export interface KeptPostgres {
   readonly programs: Programs;
-  /** Who runs them if the keeper is root. */
+  /** The user that runs the programs if the wrapper runs as root. */
   readonly user: string;
   readonly dataDir: string;
-  /** The server's options. */
   readonly args: readonly string[];
-  /** How a standby reaches the primary, as a connection string. The primary has none. */
+  /** A standby's connection string for the primary. Undefined on the primary. */
   readonly primary: string | undefined;
   readonly server: Place;
-  /** Where connections arrive that came through a link. */
+  /** The address at which connections arrive from a link. */
   readonly behindLinks: Place;
 }
 
-/** The command of a node on this machine. */
+/** Returns the command of a node on this machine. */
 export function localNode(request: LaunchRequest, tunables: Tunables): LaunchSpec {
   const node = nodeOf(request, tunables);
   const { file, env, root } = requireServer('postgres', request.version);
   // PATH often has links to only some of the programs.
   const folder = path.dirname(root === undefined ? realpathSync(file) : file);
   const kept: KeptPostgres = { ...node, programs: { folder, env, root }, user: 'nobody' };
-  // Each backend calls setsid.
+  // Each backend calls setsid, which detaches it from the process group.
   return {
     command: process.execPath,
     args: [KEEPER, JSON.stringify(kept)],
@@ -68,7 +67,7 @@ export function localNode(request: LaunchRequest, tunables: Tunables): LaunchSpe
   };
 }
 
-/** The command of a node in the image `postgres`. */
+/** Returns the command of a node in the `postgres` image. */
 export function containerNode(request: LaunchRequest, tunables: Tunables): LaunchSpec {
   const programs = { folder: '', env: {} };
   const kept: KeptPostgres = { ...nodeOf(request, tunables), programs, user: 'postgres' };
@@ -113,7 +112,7 @@ function commitOptions(
     throw new UserError({
       kind: 'usage',
       code: 'GONG-E469',
-      what: `postgres.replication=${replication} needs a standby`,
+      what: `postgres.replication=${replication} requires a standby`,
       why: 'the run has one node, which is the primary',
       fix: 'pass --nodes 2 or more',
     });

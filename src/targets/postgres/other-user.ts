@@ -16,7 +16,7 @@ import type { Programs } from './launch.ts';
 /** The id of the user nobody on Linux. */
 const NOBODY = 65_534;
 
-/** How PostgreSQL's programs are started, and the paths that they can reach. */
+/** The process options for PostgreSQL's programs, and the paths that their user can access. */
 export interface Access {
   readonly programs: Programs;
   readonly home: string;
@@ -24,8 +24,9 @@ export interface Access {
 }
 
 /**
- * PostgreSQL refuses to run as root, and another user usually cannot enter root's cache or data folders. Their
- * rights stay as they are. The user gets the folder `home` as an open descriptor, and a copy of fetched programs.
+ * Prepares to run PostgreSQL as another user, because it refuses to run as root. That user usually
+ * cannot enter root's directories, whose permissions must not change. So it gets `home` as an open
+ * descriptor, and a copy of any fetched programs.
  */
 export async function accessFor(user: string, programs: Programs, home: string): Promise<Access> {
   if (process.getuid?.() !== 0) return { programs, home, options: {} };
@@ -41,11 +42,13 @@ export async function accessFor(user: string, programs: Programs, home: string):
   };
 }
 
-/** A descriptor is no use for the programs: they find their files by their own real path. */
+/**
+ * Copies the programs, because they locate their files by real path and cannot use a descriptor.
+ */
 async function reachable(programs: Programs): Promise<Programs> {
   const { root, folder, env, moreFolders = [] } = programs;
   if (root === undefined) return programs;
-  // Not in TMPDIR, which may be private as well.
+  // TMPDIR may be private too, so use /tmp.
   const copy = mkdtempSync('/tmp/gong-postgres-');
   await removeAtEnd(copy);
   const parts = ['lib', 'usr/lib', 'usr/share/postgresql', ...moreFolders].filter((part) =>
@@ -64,7 +67,7 @@ async function reachable(programs: Programs): Promise<Programs> {
   };
 }
 
-/** Removes a folder when this process ends. For SIGKILL, a shell outside of the node waits for a pipe to close. */
+/** Removes a directory when this process exits. After SIGKILL, a detached shell does it. */
 export async function removeAtEnd(folder: string): Promise<void> {
   process.on('exit', () => rmSync(folder, { recursive: true, force: true }));
   const shell = spawn('sh', ['-c', '(read -r _ <&3; rm -rf -- "$1") &', 'sh', folder], {

@@ -4,10 +4,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Access } from './other-user.ts';
 
 /**
- * The server makes one small System V segment, which would outlive SIGKILL. Once that is marked as removed, the
- * kernel frees it with the server's last process. The seventh line of the lock file has its key and its id.
+ * Marks the server's System V segment as removed, so that the kernel frees it with the last
+ * process, even after SIGKILL. The seventh line of the lock file holds the segment's key and id.
  *
- * @param released - the id that the last call returned, to wait for the next server
+ * @param released - the id that the previous call returned, to wait for the next server
  */
 export async function releaseSharedMemory(
   lockFile: string,

@@ -2,12 +2,12 @@ import type { Client } from 'pg';
 import { type ErrorKind, type LogIn, TABLE, type Wire } from '../sql/wire.ts';
 
 /**
- * SQLSTATEs after which a statement certainly had no effect (PostgreSQL's manual, appendix A).
+ * SQLSTATEs that prove that a statement had no effect (PostgreSQL's manual, appendix A).
  *
- * After every other one a commit may have happened. Among them are 40003 (CockroachDB's "result is ambiguous"),
- * XX000 (YugabyteDB's time-outs between nodes), class 08 (connections), and 57P01 and 57014 (a shutdown or a
- * cancellation, which may come while a finished commit waits for a standby). YugabyteDB's 40001 can be
- * ambiguous too: see `isYugabyteOutcomeUnknown`.
+ * After any other error, a commit may have happened. Examples are 40003 (CockroachDB's "result is
+ * ambiguous"), XX000 (YugabyteDB's timeouts between nodes), class 08 (connections), and 57P01 and
+ * 57014 (shutdown or cancellation, possibly while a finished commit waits for a standby).
+ * YugabyteDB's 40001 can be ambiguous too: see `isYugabyteOutcomeUnknown`.
  */
 const KINDS: ReadonlyMap<string, ErrorKind> = new Map([
   ['40001', 'aborted'], // Serialization failure: the server rolled back.
@@ -24,11 +24,11 @@ const KINDS: ReadonlyMap<string, ErrorKind> = new Map([
 
 const INSERT = `INSERT INTO ${TABLE} (k, v) VALUES (?, ?) ON CONFLICT (k) DO UPDATE SET v =`;
 
-const NO_PASSWORD = new Error('the server asks for a password, and PGPASSWORD is not set');
+const NO_PASSWORD = new Error('the server requires a password, but PGPASSWORD is not set');
 
 let driver: Promise<LogIn> | undefined;
 
-/** PostgreSQL's protocol, which CockroachDB and YugabyteDB speak as well. */
+/** The PostgreSQL wire protocol, which CockroachDB and YugabyteDB also use. */
 export const POSTGRES_WIRE: Wire = {
   passwordVariable: 'PGPASSWORD',
   createTable: `CREATE TABLE IF NOT EXISTS ${TABLE} (k TEXT PRIMARY KEY, v TEXT NOT NULL)`,
@@ -37,11 +37,11 @@ export const POSTGRES_WIRE: Wire = {
   loadDriver: () => (driver ??= import('pg').then((pg) => logInBy(pg.Client))),
   errorOf(error) {
     if (error === NO_PASSWORD) return { code: '28P01', kind: 'denied' };
-    // Errors of sockets have a code as well, but no severity.
+    // Socket errors also have a code, but no severity.
     if (!(error instanceof Error && 'severity' in error && 'code' in error)) return undefined;
     const code = String(error.code);
     const kind = KINDS.get(code) ?? 'other';
-    // FATAL ends the session wherever it is, so it proves no rollback.
+    // FATAL can end the session at any point, so it does not prove a rollback.
     return { code, kind: kind === 'aborted' && error.severity === 'FATAL' ? 'other' : kind };
   },
 };
@@ -61,7 +61,7 @@ function logInBy(Driver: typeof Client): LogIn {
   return async (socket, { hasTls, password, ...to }) => {
     const client = new Driver({
       ...to,
-      // The driver calls this when the server asks, and looks for no other password.
+      // The driver calls this on demand, and then does not look for a password elsewhere.
       password: () => (password === '' ? Promise.reject(NO_PASSWORD) : Promise.resolve(password)),
       ssl: hasTls,
       application_name: 'gong',

@@ -7,7 +7,7 @@ import { SECOND } from '../../lib/duration.ts';
 import { makeRaftTarget } from './index.ts';
 import { raftAdmin } from './admin.ts';
 
-/** Of whatever ends before: generous, a busy machine is no bug. */
+/** A generous timeout for requests that are expected to finish. */
 const IN_TIME = 60 * SECOND;
 
 interface Asked {
@@ -16,7 +16,7 @@ interface Asked {
   readonly body: string;
 }
 
-/** A server that gives every request this answer; undefined: none at all. */
+/** Starts a server with a fixed response. With `undefined`, it drops the connection. */
 async function answering(status: number, answer: unknown) {
   const asked: Asked[] = [];
   const server = createServer((request, response) => {
@@ -39,14 +39,14 @@ async function answering(status: number, answer: unknown) {
 
 const names = (...all: readonly string[]) => all.map(nodeId);
 
-test('who the members are is what /cluster/members says', async () => {
+test('the Raft admin client reads the members from /cluster/members', async () => {
   const said = { voters: ['n1', 'n6'], outgoing: ['n1', 'n2'], learners: ['n7'] };
   const { url, asked } = await answering(200, { ...said, term: 4, servedBy: 'n1' });
   expect(await raftAdmin.members(url, IN_TIME)).toEqual({ ...said, isCommitted: true });
   expect(asked).toEqual([{ method: 'GET', url: '/cluster/members', body: '' }]);
 });
 
-test('what another leader may not know of yet is told as such', async () => {
+test('an uncommitted membership is reported as not committed', async () => {
   const { url } = await answering(200, {
     voters: ['n1'],
     outgoing: [],
@@ -57,17 +57,17 @@ test('what another leader may not know of yet is told as such', async () => {
 });
 
 test.each([
-  ['an answer that is no JSON', 200, '<html>'],
-  ['no list of names', 200, { voters: 'n1', outgoing: [], learners: [] }],
-  ['a name that is none', 200, { voters: [1], outgoing: [], learners: [] }],
-  ['an error', 503, { voters: [], outgoing: [], learners: [] }],
-  ['no answer', 200, undefined],
-])('%s tells nothing of the members', async (_, status, answer) => {
+  ['a response that is not JSON', 200, '<html>'],
+  ['a voters field that is not a list', 200, { voters: 'n1', outgoing: [], learners: [] }],
+  ['a voter name that is not a string', 200, { voters: [1], outgoing: [], learners: [] }],
+  ['an error status', 503, { voters: [], outgoing: [], learners: [] }],
+  ['a dropped connection', 200, undefined],
+])('the member list is undefined after %s', async (_, status, answer) => {
   const { url } = await answering(status, answer);
   expect(await raftAdmin.members(url, IN_TIME)).toBeUndefined();
 });
 
-test('other members and another leader are asked for by their names', async () => {
+test('membership changes and leadership transfers identify nodes by name', async () => {
   const { url, asked } = await answering(200, {});
   expect(await raftAdmin.changeMembers(url, names('n1', 'n6'), IN_TIME)).toEqual({ type: 'done' });
   expect(await raftAdmin.transferLeadership(url, nodeId('n3'), IN_TIME)).toEqual({ type: 'done' });
@@ -77,7 +77,7 @@ test('other members and another leader are asked for by their names', async () =
   ]);
 });
 
-test('only what the node says is definite did certainly not happen', async () => {
+test('an admin error counts as refused only if the node marks it as definite', async () => {
   const outcome = async (status: number, answer: unknown) => {
     const { url } = await answering(status, answer);
     return raftAdmin.changeMembers(url, names('n1'), IN_TIME);
@@ -92,12 +92,12 @@ test('only what the node says is definite did certainly not happen', async () =>
   expect(await outcome(200, undefined)).toMatchObject({ type: 'unknown' });
 });
 
-test('where nobody listens nothing was asked for', async () => {
+test('an admin request to a closed port counts as refused', async () => {
   const outcome = await raftAdmin.transferLeadership('http://127.0.0.1:9', nodeId('n1'), IN_TIME);
   expect(outcome).toMatchObject({ type: 'refused' });
 });
 
-test('a member is told who begins with it, and a spare node that it is to join', () => {
+test('an initial member is launched with --initial, and a spare node with --join', () => {
   const all = names('n1', 'n2', 'n3');
   const args = (node: string, initial: readonly string[]) =>
     makeRaftTarget().launch({

@@ -3,14 +3,14 @@ import { nodeId, type NodeId } from '../../contracts/names.ts';
 import type { HttpRequest, TargetAdmin } from '../../contracts/target.ts';
 import { Connection, type Exchange } from '../http/connection.ts';
 
-/** How the reference node's members and leader are changed: `/cluster/members`, `/cluster/transfer`. */
+/** Admin operations of the reference node, through `/cluster/members` and `/cluster/transfer`. */
 export const raftAdmin: Required<TargetAdmin> = {
   async members(url, timeoutNs) {
     const result = await once(url, { method: 'GET', path: '/cluster/members' }, timeoutNs);
     if (result.type !== 'answer' || result.status !== 200) return undefined;
     return parseMembers(result.body);
   },
-  // Its nodes know each other's addresses from their start: nobody is told where a spare one listens.
+  // Nodes know all addresses from the start, so a change needs only the voters' names.
   changeMembers: (url, voters, timeoutNs) =>
     ask(url, { path: '/cluster/members', body: { voters } }, timeoutNs),
   transferLeadership: (url, to, timeoutNs) =>

@@ -5,14 +5,14 @@ import type { Completion, Invocation } from '../../contracts/client.ts';
 import { connectTo } from './client.ts';
 
 const SECOND = 1_000_000_000;
-/** Of whatever ends before: generous, a busy machine is no bug. */
+/** A generous timeout for requests that are expected to finish. */
 const IN_TIME = 60 * SECOND;
 const AS_REGISTER = { model: 'cas-register', inSessions: false };
 const READ: Invocation = { f: 'read', key: 'k', value: null };
 const WRITE: Invocation = { f: 'write', key: 'k', value: 5 };
 const CAS: Invocation = { f: 'cas', key: 'k', value: [5, 6] };
 
-/** A server that treats each connection as `handle` says; counts the requests that it saw. */
+/** Starts a server that passes each connection to `handle` and records the requests. */
 async function serve(handle: (socket: net.Socket) => void) {
   const seen: string[] = [];
   const sockets = new Set<net.Socket>();
@@ -48,7 +48,7 @@ async function invoke(url: string, invocation: Invocation, ns = IN_TIME): Promis
   return await client.invoke(invocation, ns);
 }
 
-test('nobody listens: certainly not sent', async () => {
+test('a write to a closed port completes as fail', async () => {
   const { url, server } = await serve(() => {});
   server.close();
   await once(server, 'close');
@@ -58,7 +58,7 @@ test('nobody listens: certainly not sent', async () => {
   });
 });
 
-test('the connection is dropped after the request, or in the middle of the answer: maybe', async () => {
+test('a write completes as info if the connection drops before or during the response', async () => {
   const after = await serve((socket) => socket.on('data', () => socket.destroy()));
   expect(await invoke(after.url, WRITE)).toMatchObject({ type: 'info' });
   const during = await serve((socket) => {
@@ -67,10 +67,10 @@ test('the connection is dropped after the request, or in the middle of the answe
     });
   });
   expect(await invoke(during.url, WRITE)).toMatchObject({ type: 'info' });
-  expect(after.seen.length + during.seen.length, 'nothing is sent twice').toBe(2);
+  expect(after.seen.length + during.seen.length, 'no request is retried').toBe(2);
 });
 
-test('no answer within the deadline: maybe; and an accepted request is never repeated', async () => {
+test('a write that times out completes as info and is not retried', async () => {
   const { url, seen } = await serve(() => {});
   expect(await invoke(url, WRITE, SECOND)).toMatchObject({
     type: 'info',
@@ -79,7 +79,7 @@ test('no answer within the deadline: maybe; and an accepted request is never rep
   expect(seen).toHaveLength(1);
 });
 
-test('a kept connection that the server closed is opened anew for the next request', async () => {
+test('the client reconnects after the server closes an idle connection', async () => {
   const { url, seen } = await serve((socket) => {
     answering(200, '{"value":"5","applied":true}')(socket);
     socket.on('data', () => setImmediate(() => socket.end()));
@@ -90,12 +90,12 @@ test('a kept connection that the server closed is opened anew for the next reque
     completions.push(await client.invoke(READ, IN_TIME));
   }
   expect(completions[0]).toMatchObject({ type: 'ok', value: 5 });
-  // Whatever the race between the close and the next request: sent once or not at all, never twice.
+  // However the close races with the next request, each request is sent at most once.
   const sent = completions.filter(({ type }) => type !== 'fail');
   expect(seen).toHaveLength(sent.length);
 });
 
-test('answers say what happened: applied, observed, refused for certain, or not known', async () => {
+test('Raft node responses map to applied, not applied, fail and info completions', async () => {
   const ok = '{"value":null,"applied":true,"servedBy":"n2","term":7,"appliedIndex":9}';
   const served = { servedBy: 'n2', term: 7, appliedIndex: 9 };
   const at = async (status: number, body: string, invocation: Invocation) => {
@@ -122,7 +122,7 @@ test('answers say what happened: applied, observed, refused for certain, or not 
   }
 });
 
-test('keys are escaped, values are JSON text, the read mode goes with each read', async () => {
+test('the Raft client escapes keys, sends values as JSON and adds the read mode to reads', async () => {
   const { url, seen } = await serve(answering(200, '{"value":null,"applied":true}'));
   await using client = connectTo(url, { ...AS_REGISTER, readMode: 'stale' });
   await client.invoke({ f: 'write', key: 'a/b ?', value: 'x' }, IN_TIME);

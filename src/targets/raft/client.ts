@@ -18,7 +18,7 @@ const CLOCK: Clock = {
   sleep: (ns) => setTimeout(ns / 1e6),
 };
 
-/** A client of one node of the reference store. */
+/** Creates a client of one node of the reference store. */
 export function connectTo(url: string, { readMode, model, inSessions }: ConnectOptions): Client {
   const connection = new Connection(url);
   const attempt: Attempt = async (call, stamp, deadlineNs) =>
@@ -44,9 +44,9 @@ function knownCall(model: string, invocation: Invocation): Call {
   throw new UserError({
     kind: 'usage',
     code: 'GONG-E054',
-    what: `the raft target cannot ${invocation.f} ${JSON.stringify(invocation.value)} as a ${model}`,
-    why: 'the model has no such operation, or the value does not fit it',
-    fix: 'choose a workload of other operations',
+    what: `the raft target does not support ${invocation.f} ${JSON.stringify(invocation.value)} ` + `with the model ${model}`,
+    why: 'the model has no such operation, or the value is invalid for it',
+    fix: 'choose a workload with other operations',
   });
 }
 
@@ -55,7 +55,7 @@ function attemptedOf(call: Call, result: Exchange): Attempted {
   if (result.type === 'maybe-sent') return { type: 'unknown', error: result.error };
   const answer = objectOf(result.body);
   if (answer === undefined) {
-    return { type: 'unknown', error: `status ${result.status} with a body that is no JSON object` };
+    return { type: 'unknown', error: `status ${result.status} with a body that is not a JSON object` };
   }
   if (result.status !== 200) {
     const error = `${result.status} ${JSON.stringify(answer['error'] ?? null)}`;
@@ -66,7 +66,7 @@ function attemptedOf(call: Call, result: Exchange): Attempted {
   return doneOf(call, answer);
 }
 
-/** Where the state itself refused, the status says why. */
+/** The HTTP statuses with which the state machine itself rejects a command. */
 const REASONS: ReadonlyMap<number, 'conflict' | 'session'> = new Map([
   [409, 'conflict'],
   [410, 'session'],
@@ -75,15 +75,15 @@ const REASONS: ReadonlyMap<number, 'conflict' | 'session'> = new Map([
 function doneOf(call: Call, answer: Readonly<Record<string, unknown>>): Attempted {
   const { applied, value } = answer;
   if (call.type === 'command' && typeof applied !== 'boolean') {
-    return { type: 'unknown', error: 'the answer does not say whether it was applied' };
+    return { type: 'unknown', error: 'the response has no "applied" field' };
   }
-  if (value === undefined) return { type: 'unknown', error: 'the answer has no value' };
+  if (value === undefined) return { type: 'unknown', error: 'the response has no "value" field' };
   const served: Served = {
     ...(typeof answer['servedBy'] === 'string' ? { servedBy: answer['servedBy'] } : {}),
     ...(typeof answer['term'] === 'number' ? { term: answer['term'] } : {}),
     ...(typeof answer['appliedIndex'] === 'number' ? { appliedIndex: answer['appliedIndex'] } : {}),
   };
-  // It comes from JSON: whatever it is, the checker says what it makes of it.
+  // Any JSON value is passed on, because the checker validates it.
   return { type: 'ok', value: value as Told['value'], applied: applied !== false, served };
 }
 

@@ -13,13 +13,13 @@ import { defined } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { makeRaftTarget } from './index.ts';
 
-// Generous: a busy machine is no bug.
+// The timeout allows for a busy machine.
 vi.setConfig({ testTimeout: 120_000 });
 
 const target = makeRaftTarget();
 const [n1, n2] = ['n1', 'n2'].map(nodeId) as [NodeId, NodeId];
 
-/** Real nodes, with some entries on every disk, and a snapshot on that of the second. */
+/** Launches real nodes with log entries on every disk and a snapshot on n2. */
 async function launch(isInContainers: boolean) {
   const directory = mkdtempSync(join(tmpdir(), 'gong-damage-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
@@ -37,7 +37,7 @@ async function launch(isInContainers: boolean) {
   const launched = isInContainers
     ? await launchDockerCluster({
         ...options,
-        container: defined(target.container, 'it runs in containers'),
+        container: defined(target.container, 'the target has a container image'),
         uses: new Set(['damage']),
       })
     : await launchLocalCluster({ ...options, target, dataDir: join(directory, 'data') });
@@ -47,18 +47,18 @@ async function launch(isInContainers: boolean) {
   const exits: UnexpectedExit[] = [];
   cluster.onUnexpectedExit((exit) => exits.push(exit));
   for (let value = 1; value <= 150; value++) await write(cluster, value);
-  const processes = defined(cluster.processes, 'Gong has started them');
+  const processes = defined(cluster.processes, 'the cluster has process control');
   for (let hasSnapshot = false; !hasSnapshot;) {
     await processes.kill(n2);
     {
-      await using files = await defined(cluster.files, 'they can be reached').open(n2);
+      await using files = await defined(cluster.files, 'the cluster has file access').open(n2);
       hasSnapshot = (await files.list()).some(({ path }) => /^snapshot-\d/.test(path));
     }
     await processes.start(n2);
     await serves(cluster, n2);
   }
-  // A file of the log may just have become superfluous by the snapshot. With two more writes, one after the
-  // other, the log ends behind that, and none of what comes next can do without the one before.
+  // The snapshot may just have superseded a WAL segment. Two more sequential writes extend the log
+  // past the snapshot, so that the segments damaged later are all needed.
   for (const value of [151, 152]) {
     await write(cluster, value);
     await hasApplied(cluster, n2);
@@ -74,7 +74,7 @@ function serves(cluster: Cluster, node: NodeId): Promise<void> {
   );
 }
 
-/** Resolves when it has applied what anybody has. */
+/** Resolves when the node has applied as much as any other node. */
 function hasApplied(cluster: Cluster, node: NodeId): Promise<void> {
   const applied = async (one: NodeId): Promise<number> => {
     const status = await target.probe(cluster.url(one), SECOND);
@@ -104,14 +104,14 @@ async function write(cluster: Cluster, value: number): Promise<void> {
   );
 }
 
-test('a node refuses a damaged log, serves without a damaged snapshot, and has all again after the heal', () =>
+test('a local node refuses a damaged log, tolerates a damaged snapshot, and recovers after the heal', () =>
   refusesOrRepairs(false));
 
-test.runIf(hasEngine)('so does a node in a container', () => refusesOrRepairs(true));
+test.runIf(hasEngine)('a containerized node refuses a damaged log, tolerates a damaged snapshot, and recovers', () => refusesOrRepairs(true));
 
 async function refusesOrRepairs(isInContainers: boolean): Promise<void> {
   const { cluster, processes, exits, log } = await launch(isInContainers);
-  const damage = defined(cluster.damage, 'its target says how');
+  const damage = defined(cluster.damage, 'the target supports data corruption');
   for (const [kind, file] of [
     ['bit-flip', /^wal-\d+\.log@\d+$/],
     ['missing-file', /^wal-\d+\.log$/],
@@ -128,7 +128,7 @@ async function refusesOrRepairs(isInContainers: boolean): Promise<void> {
       },
     ]);
     expect(processes.pid(n2)).toBeUndefined();
-    // Its last words may still be on their way to the file.
+    // The node's last output may not have reached the log file yet.
     await vi.waitFor(() => expect(log(n2)).toContain('damaged or missing'), 30_000);
     await write(cluster, 1000);
     await fault[Symbol.asyncDispose]();

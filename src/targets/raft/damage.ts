@@ -4,7 +4,7 @@ import { assertNever } from '../../lib/assert.ts';
 import { positionOf } from '../../raft/driver/snapshot-format.ts';
 import { batchAt, firstBatchOf } from '../../raft/driver/wal-segments.ts';
 
-/** The first two batches of a segment stand in so many bytes, unless they are very large. */
+/** This many bytes contain a segment's first two batches, unless they are very large. */
 const LOOKED_AT_BYTES = 64 * 1024;
 
 interface Segment {
@@ -13,12 +13,11 @@ interface Segment {
 }
 
 /**
- * What to damage so that a node has to notice: a batch of the log that a later one follows, a segment that a
- * later one follows, the newest snapshot. A segment that a snapshot has just made superfluous, and that the
- * node was about to remove, it can do without.
+ * Chooses damage that the node must detect: a WAL batch or segment that is not the last one, or the
+ * newest snapshot. The node can only ignore a segment that a snapshot has just superseded.
  *
- * SAFETY: each batch is written when the one before it is synced. So the batch that is damaged was
- * acknowledged, and its node must not take it for the end of the log, which a crash may tear.
+ * SAFETY: a batch is written only after the previous one is synced. So the damaged batch was
+ * acknowledged, and the node must not mistake it for a torn tail of the log.
  */
 export async function chooseDamage(
   kind: DamageKind,
@@ -29,7 +28,7 @@ export async function chooseDamage(
     case 'bit-flip':
       return flippedBatch(segmentsIn(all), files);
     case 'missing-file': {
-      // A node without any log would be a new one, and nobody could tell.
+      // Spare the newest segment, because a node without any log looks like a new node.
       const [, before] = segmentsIn(all);
       return before === undefined ? undefined : { path: before.path, isMissing: true };
     }
@@ -40,7 +39,7 @@ export async function chooseDamage(
   }
 }
 
-/** The newest first. */
+/** Returns the WAL segments, newest first. */
 function segmentsIn(files: readonly DataFile[]): readonly Segment[] {
   return files
     .flatMap(({ path }) => {

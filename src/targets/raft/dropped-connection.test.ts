@@ -5,7 +5,7 @@ import { answerText, type RudeServer, startRudeServer } from '../testing/rude-se
 import { connectTo } from './client.ts';
 
 const SECOND = 1_000_000_000;
-/** Of whatever ends before: generous, a busy machine is no bug. */
+/** A generous timeout for requests that are expected to finish. */
 const IN_TIME = 60 * SECOND;
 const AS_REGISTER = { model: 'cas-register', inSessions: false };
 const WRITE: Invocation = { f: 'write', key: 'k', value: 5 };
@@ -36,29 +36,29 @@ describe.each([
   ['closed', drop],
   ['reset', reset],
   ['ended', end],
-])('the connection is %s', (_, cut) => {
-  test('before the request is read: maybe, or certainly not when not a byte arrived', async () => {
+])('a Raft client whose connection is %s', (_, cut) => {
+  test('a disconnect before the request is read is info, or fail only if no byte arrived', async () => {
     const server = await serve(cut);
     const { type } = await write(server.url);
     expect(type).not.toBe('ok');
-    // A request that left this process may have arrived; certainty needs that none did.
+    // `fail` is allowed only if the server received nothing.
     const isHonest = type === 'info' || server.seen.length === 0;
     expect(isHonest).toBe(true);
     expect(server.accepted()).toBe(1);
   });
 
   test.each([
-    ['when the request was read', ''],
+    ['after the request was read', ''],
     ['in the status line', 'HTTP/1.1 20'],
     ['in the headers', 'HTTP/1.1 200 OK\r\ncontent-le'],
     ['after the headers', HEAD],
     ['in the body', `${HEAD}{"value"`],
     ['in a chunk of the body', 'HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n1c\r\n{"va'],
     [
-      'between chunks that together look like an answer',
+      'between chunks that already form a valid body',
       `HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n1c\r\n${OK}\r\n`,
     ],
-  ])('%s: maybe, asked once', async (__, said) => {
+  ])('a disconnect %s completes as info, without a retry', async (__, said) => {
     const server = await serve(
       onRequest((socket) => {
         if (said === '') cut(socket);
@@ -70,7 +70,7 @@ describe.each([
     expect(server.accepted()).toBe(1);
   });
 
-  test('while it is idle: a new one is taken, and nothing is sent twice', async () => {
+  test('a disconnect while idle leads to a new connection, and no request is sent twice', async () => {
     const sockets: net.Socket[] = [];
     const server = await serve((socket) => {
       sockets.push(socket);
@@ -80,7 +80,7 @@ describe.each([
     expect(await client.invoke(WRITE, IN_TIME)).toMatchObject({ type: 'ok' });
     for (const socket of sockets) cut(socket);
     await server.idle();
-    // The client may not have heard of it yet: the next request may meet the old connection's end.
+    // The client may not have noticed yet, so the next request may use the old connection.
     const types = [await client.invoke(WRITE, IN_TIME), await client.invoke(WRITE, IN_TIME)].map(
       ({ type }) => type,
     );
@@ -91,7 +91,7 @@ describe.each([
   });
 });
 
-test('an answer that was complete before the connection went counts', async () => {
+test('a response that is complete before the disconnect counts as ok', async () => {
   for (const cut of [drop, end]) {
     const server = await serve(
       onRequest((socket) => socket.write(answerText(200, OK), () => cut(socket))),
@@ -108,7 +108,7 @@ test('an answer that was complete before the connection went counts', async () =
   expect(closing.accepted()).toBe(3);
 });
 
-test('a second answer to one request belongs to nobody', async () => {
+test('a second response to one request is discarded', async () => {
   let asked = 0;
   const server = await serve(
     onRequest((socket) => {
@@ -126,7 +126,7 @@ test('a second answer to one request belongs to nobody', async () => {
   expect(values[0]).toBe(1);
 });
 
-test('nor does one whose end comes when the next request is made', async () => {
+test('a surplus response that finishes during the next request is not taken as its response', async () => {
   const surplus = answerText(200, '{"value":"99"}');
   let asked = 0;
   const server = await serve(
@@ -140,7 +140,7 @@ test('nor does one whose end comes when the next request is made', async () => {
   expect(await client.invoke(READ, IN_TIME)).toMatchObject({ type: 'info' });
 });
 
-test('an answer that comes after the deadline never meets the next operation', async () => {
+test('a response that arrives after the deadline is not used for the next operation', async () => {
   const held: net.Socket[] = [];
   const server = await serve(
     onRequest((socket) => {
@@ -156,7 +156,7 @@ test('an answer that comes after the deadline never meets the next operation', a
   expect(await client.invoke(READ, IN_TIME)).toMatchObject({ type: 'ok', value: 5 });
 });
 
-test('no status makes a client ask twice: not a redirect, not 421, not 503', async () => {
+test('the client does not retry after any status, including redirects, 421 and 503', async () => {
   for (const status of [301, 307, 308, 408, 421, 425, 429, 503]) {
     const server = await serve(
       onRequest((socket) =>

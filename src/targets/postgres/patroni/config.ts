@@ -21,12 +21,12 @@ ${POSTGRES_WIRE.createTable};
 ALTER DATABASE ${OWN_NAME} CONNECTION LIMIT -1;
 `;
 
-/** How long the primary's lease lasts. */
+/** Returns the duration of the primary's lease. */
 export function ttlSeconds(tunables: Tunables): number {
   return Number.parseInt(tunables['ttl'] ?? '', 10);
 }
 
-/** @param folder - the node's private folder, which `keeper.ts` fills */
+/** @param folder - the node's private directory, which `wrapper.ts` populates */
 export function patroniConfig({ node, network, tunables }: PatroniNode, folder: string): object {
   const pem = `${folder}/key.pem`;
   const login = { sslmode: 'verify-ca', sslcert: pem, sslkey: pem, sslrootcert: pem };
@@ -36,12 +36,12 @@ export function patroniConfig({ node, network, tunables }: PatroniNode, folder: 
     restapi: {
       listen: at(network.restApi),
       connect_address: at(network.announced),
-      // Nodes only read each other's state. Nobody needs the requests that change something.
+      // Nodes only read each other's state, so a random password locks the write endpoints.
       authentication: { username: OWN_NAME, password: randomUUID() },
     },
     etcd3: {
       hosts: [at(network.etcdClients)],
-      // SAFETY: otherwise Patroni would discover the other members, and reach them past a partition.
+      // SAFETY: otherwise Patroni would discover other etcd members and bypass partitions.
       use_proxies: true,
       protocol: 'https',
       cacert: pem,
@@ -74,7 +74,7 @@ export function patroniConfig({ node, network, tunables }: PatroniNode, folder: 
   };
 }
 
-/** What Patroni keeps in etcd for all nodes. */
+/** Returns the cluster-wide configuration that Patroni stores in etcd. */
 function sharedConfig(tunables: Tunables): object {
   const ttl = ttlSeconds(tunables);
   const isSync = tunables['replication'] === 'sync';
@@ -93,7 +93,9 @@ function sharedConfig(tunables: Tunables): object {
   };
 }
 
-/** What the node's member of etcd needs in its environment. It runs in the node's private folder. */
+/**
+ * Returns the environment of the node's etcd member, which runs in the node's private directory.
+ */
 export function etcdEnvironment({ node, network }: PatroniNode): Readonly<Record<string, string>> {
   const { hosts, proxy } = network.common;
   const urlOf = (name: string): string => `https://${hosts[name]}:2380`;

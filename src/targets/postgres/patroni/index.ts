@@ -24,7 +24,7 @@ const STREAMED_TIMELINE = `
 SELECT coalesce(received_tli::text, 'hidden') FROM pg_stat_wal_receiver, pg_stat_get_activity(pid)
 WHERE status IS NULL OR (status = 'streaming' AND backend_start < now() - interval '5 seconds')`;
 
-/** Both are from Patroni's manual, "Replication modes". */
+/** Both failover weaknesses are from Patroni's manual, "Replication modes". */
 const ASYNC_FAILOVER: Weakness = {
   allows: AFTER_LOST_COMMITS,
   note: 'a failover loses the writes that the new primary has not received',
@@ -37,7 +37,7 @@ const SYNC_FAILOVER: Weakness = {
 /** An UPDATE that matches no row commits nothing, so it does not wait for the standby. */
 const STALE_COMPARISON: Weakness = {
   allows: ['lost-update'],
-  note: 'a replaced primary may reject a compare-and-set because of a stale value',
+  note: 'a deposed primary may reject a compare-and-set because of a stale value',
   faults: ['pause', 'exec'],
 };
 
@@ -46,7 +46,7 @@ function failoverWeaknesses({ replication }: Tunables, { model }: Deployment): r
   return model === 'cas-register' ? [SYNC_FAILOVER, STALE_COMPARISON] : [SYNC_FAILOVER];
 }
 
-/** PostgreSQL with failover by Patroni. Each node runs PostgreSQL, Patroni and a member of etcd. */
+/** Creates the Patroni target. Each node runs PostgreSQL, Patroni and an etcd member. */
 export function makePatroniTarget(): Target {
   return sqlTarget({
     ...COMMON,
@@ -58,7 +58,7 @@ export function makePatroniTarget(): Target {
       ...COMMON.documented(tunables, deployment),
       weaker: {
         allows: ['stale-read'],
-        note: 'a replaced primary answers reads until Patroni stops it',
+        note: 'a deposed primary serves reads until Patroni stops it',
       },
       weaknesses: [
         ...failoverWeaknesses(tunables, deployment),
@@ -75,15 +75,15 @@ export function makePatroniTarget(): Target {
       return `${value ?? 'of unknown version'} with PostgreSQL ${await COMMON.readVersion(query)}`;
     },
     readSettings: readDurability,
-    // Even a synchronous commit waits for one standby only, and not for a majority.
+    // Even a synchronous commit waits for only one standby, not for a majority.
     answersAlone: () => true,
-    // A new leader of etcd renews all leases, so the primary's may last twice.
+    // A new etcd leader renews all leases, so the primary's lease may last twice its TTL.
     failover: { status: statusOf, timeoutNs: (tunables) => 2 * ttlSeconds(tunables) * SECOND },
     remarks: (tunables) => [
-      `a failover with its recovery takes long: give faults that hit the leader --nemesis-interval ${3 * ttlSeconds(tunables)}s`,
+      'failover and recovery are slow: for faults that target the leader, pass ' + `--nemesis-interval ${3 * ttlSeconds(tunables)}s`,
     ],
     launch: patroniNode,
-    // Patroni starts a crashed server again, so only the log shows the crash.
+    // Patroni restarts a crashed server, so only the log shows the crash.
     fatalPatterns: [...FATAL_PATTERNS, /was terminated by signal (4|6|7|8|11):/],
   });
 }

@@ -1,4 +1,4 @@
-/** Runs etcd, Patroni and PostgreSQL of one node behind its relays: `node keeper.ts JSON`. */
+/** Runs one node's etcd, Patroni and PostgreSQL behind relays. Usage: `node wrapper.ts JSON`. */
 import { chownSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { open, relay } from '../../relay/tcp.ts';
@@ -10,7 +10,7 @@ import type { KeptPatroni } from './launch.ts';
 import { receive } from './network.ts';
 import { STARTER } from './starter.ts';
 
-// Gong's own launch wrote it.
+// Gong generated this argument, so it needs no validation.
 const kept = JSON.parse(process.argv[2] ?? '') as KeptPatroni;
 const { network } = kept;
 const home = path.join(kept.dataDir, 'patroni');
@@ -38,14 +38,14 @@ const steps = new Steps({
   },
   stopSignal: 'SIGTERM',
 });
-// `Steps` kills only its child, and the servers are that one's children.
+// Kill the whole group, because `Steps` kills only its child and the servers are grandchildren.
 process.stdin.on('close', () => process.kill(-process.pid, 'SIGKILL'));
 
 await receive(network);
 for (const { port, to } of network.routes) {
   await relay({ host: network.gateway, port }, () => open(to));
 }
-// The last server's pid and paths are no longer valid, and Patroni would use both.
+// The previous server's pid and paths are no longer valid, and Patroni would use both.
 const lockFile = path.join(home, 'data/postmaster.pid');
 const lastOptions = path.join(home, 'data/postmaster.opts');
 rmSync(lockFile, { force: true });
@@ -55,14 +55,14 @@ process.exit(
   await steps.run(`${usr}/bin/python3`, ['start.py', access.home, network.announced.host]),
 );
 
-/** Keeps secrets out of the data directory, which a run may save. */
+/** Creates a directory for secrets outside the data directory, which a run may archive. */
 async function privateFolder(): Promise<string> {
   const made = mkdtempSync('/tmp/gong-patroni-');
   await removeAtEnd(made);
   const identity = process.env['GONG_PATRONI_KEY'] ?? '';
   const files = {
     'key.pem': identity,
-    // etcd refuses a list of authorities that holds a key.
+    // etcd rejects a CA file that contains a private key.
     'cert.pem': identity.slice(identity.indexOf('-----BEGIN CERTIFICATE')),
     'patroni.json': JSON.stringify(patroniConfig(kept, made)),
     'setup.sql': SETUP_SQL,

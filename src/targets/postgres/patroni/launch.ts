@@ -12,9 +12,9 @@ import { networkOf } from './network.ts';
 
 const KEEPER = fileURLToPath(new URL('./keeper.ts', import.meta.url));
 
-/** What `keeper.ts` is told. */
+/** The argument of `wrapper.ts`. */
 export interface KeptPatroni extends PatroniNode {
-  /** Their folder is `usr/bin` of the packages. */
+  /** The programs in the packages' `usr/bin`. */
   readonly programs: Programs;
   readonly dataDir: string;
 }
@@ -22,14 +22,14 @@ export interface KeptPatroni extends PatroniNode {
 /** Each cluster's key and certificate, as PEM. */
 const identities = new Map<string, string>();
 
-/** The command of a node on this machine. */
+/** Returns the command of a node on this machine. */
 export function patroniNode(request: LaunchRequest, tunables: Tunables): LaunchSpec {
   const { node, clusterId, dataDir, peers } = request;
   if (peers.length === 0) {
     throw new UserError({
       kind: 'usage',
       code: 'GONG-E531',
-      what: 'Patroni needs a standby',
+      what: 'Patroni requires a standby',
       why: 'the run has one node, which is the primary',
       fix: 'pass --nodes 3, or test one server with --target postgres',
     });
@@ -44,12 +44,14 @@ export function patroniNode(request: LaunchRequest, tunables: Tunables): LaunchS
     command: process.execPath,
     args: [KEEPER, JSON.stringify(kept)],
     // Other users can read a process's arguments, but not its environment.
-    env: { GONG_PATRONI_KEY: defined(identities.get(cluster), 'set above') },
+    env: { GONG_PATRONI_KEY: defined(identities.get(cluster), 'the cluster has a certificate') },
     hasDetachedChildren: true,
   };
 }
 
-/** Whoever writes to etcd or logs in as superuser can run commands. So both ask for this certificate. */
+/**
+ * Creates the certificate that guards etcd and the superuser, since both allow running commands.
+ */
 function newIdentity({ folder, env }: Programs, hosts: readonly string[]): string {
   const args = [
     'req -x509 -config /dev/null -subj /CN=postgres -days 365',

@@ -6,22 +6,22 @@ import { addressAt } from '../../relay/announced.ts';
 import { open, type Place, relay } from '../../relay/tcp.ts';
 
 /**
- * The addresses of one node. All nodes announce the same host, where nothing listens, and each its own port.
- * A node dials its `gateway` in place of that host, and there the port selects the link. So a connection that
- * avoids the gateway fails, and cannot get past a partition. etcd uses the cluster's proxy instead.
+ * The addresses of one node. All nodes advertise the same unused host, each with its own port. A
+ * node connects to its `gateway` instead of that host, where the port selects the link. So a
+ * connection that bypasses the gateway fails and cannot cross a partition. etcd uses SOCKS instead.
  */
 export interface Network {
   readonly announced: Place;
   readonly gateway: string;
   readonly routes: readonly { readonly port: number; readonly to: Place }[];
-  /** Where connections arrive that came through a link. */
+  /** The address at which connections arrive from a link. */
   readonly behindLinks: Place;
   readonly postgres: Place;
   readonly restApi: Place;
   readonly etcdClients: Place;
   readonly etcdPeers: Place;
   readonly common: NonNullable<LaunchRequest['common']>;
-  /** Every address that a member of etcd is dialled at, or dials from. */
+  /** Every source or destination address of an etcd member's connections. */
   readonly etcdHosts: readonly string[];
 }
 
@@ -33,13 +33,13 @@ export function networkOf(request: LaunchRequest): Network {
       kind: 'usage',
       code: 'GONG-E530',
       what: 'this command cannot start Patroni',
-      why: "Patroni's nodes reach each other through Gong's links, and this cluster has none",
-      fix: 'use gong run; or name a cluster that runs already: --endpoints URL,…',
+      why: "Patroni's nodes connect through Gong's link proxies, and this cluster has none",
+      fix: 'use gong run, or pass an existing cluster with --endpoints URL,…',
     });
   }
   const names = Object.keys(common.hosts);
   const base = Number(new URL(common.proxy).port);
-  // The cluster holds the ports below its proxy's, so no other program has them on all addresses.
+  // The cluster has reserved the ports below the proxy's, so no other program listens on them.
   const portOf = (name: string): number => base - 1 - names.indexOf(name);
   const hostOf = (name: string): string => addressAt(base, 1 + names.indexOf(name));
   const behindLinks = { host, port: peerPort };
@@ -60,7 +60,7 @@ export function networkOf(request: LaunchRequest): Network {
   };
 }
 
-/** Three protocols share a link. The first byte tells them apart: TLS, the top of a length, or a letter of HTTP. */
+/** Routes a link's connections by their first byte: TLS to etcd, 0 to PostgreSQL, else to REST. */
 export function receive(
   to: Pick<Network, 'behindLinks' | 'postgres' | 'restApi' | 'etcdPeers'>,
 ): Promise<Server> {

@@ -43,7 +43,7 @@ function requestOf(name: string): LaunchRequest {
   };
 }
 
-test("an announced port leads to each caller's own link, and nothing listens on the announced host", () => {
+test("an advertised port routes to each caller's own link, and the advertised host is unused", () => {
   const networks = NODES.map((node) => networkOf(requestOf(node)));
   const { announced } = networkOf(requestOf('n3'));
   const reached = networks.map(({ routes }) => routes.find(({ port }) => port === announced.port));
@@ -56,7 +56,7 @@ test.each([
   ['etcd', '\x16\x03\x01'],
   ['postgres', '\0\0\0\x08'],
   ['rest', 'GET /patroni'],
-])('a connection for %s arrives there with all its bytes', async (name, bytes) => {
+])('a connection for %s is routed to that server with all of its bytes', async (name, bytes) => {
   await using server = await receive({
     behindLinks: { host, port: 0 },
     etcdPeers: await echo('etcd'),
@@ -67,7 +67,7 @@ test.each([
   expect(await text(socket.end(bytes))).toBe(name + bytes);
 });
 
-test('Patroni stays with its own etcd, and all that can run commands needs the certificate', () => {
+test('Patroni uses only its own etcd member, and privileged access requires the certificate', () => {
   const tunables = { ...TUNABLES, replication: 'sync' };
   const node = { node: 'n1', network: networkOf(requestOf('n1')), tunables };
   expect(patroniConfig(node, '/private')).toMatchObject({
@@ -88,7 +88,7 @@ test('Patroni stays with its own etcd, and all that can run commands needs the c
 test.each([
   ['leader', ['false', '0000001A0000000000000004']],
   ['follower', ['true', '26']],
-])('the term of a %s is its timeline', async (role, answers) => {
+])('the term of a Patroni %s is its PostgreSQL timeline', async (role, answers) => {
   const status = await statusOf(async () => ({ value: answers.shift(), matched: 1 }));
   expect(status).toEqual({ role, term: 26 });
 });
@@ -99,18 +99,18 @@ test('a standby that does not stream yet has no term', async () => {
   expect(status).toEqual({ role: 'follower' });
 });
 
-test('a single node and a cluster without links are refused', () => {
+test('the Patroni target rejects a single node and a cluster without link proxies', () => {
   const { common: _, ...direct } = requestOf('n1');
   const target = makePatroniTarget();
-  expect(() => target.launch?.(direct)).toThrow('this command cannot start Patroni');
-  expect(() => target.launch?.({ ...direct, peers: [] })).toThrow('Patroni needs a standby');
+  expect(() => target.launch?.(direct)).toThrow(expect.objectContaining({ code: 'GONG-E530' }) as Error);
+  expect(() => target.launch?.({ ...direct, peers: [] })).toThrow(expect.objectContaining({ code: 'GONG-E531' }) as Error);
 });
 
 function placeOf(server: Server): Place {
   return { host, port: (server.address() as AddressInfo).port };
 }
 
-/** A server that says its name, and then repeats what it gets. */
+/** Starts a server that sends its name and then echoes its input. */
 async function echo(name: string): Promise<Place> {
   const server = createServer({ allowHalfOpen: true }, (socket) => {
     socket.write(name);

@@ -1,9 +1,9 @@
-/** The custom setting of PostgreSQL in which the starter publishes Patroni's version. */
+/** The custom PostgreSQL setting in which the start script publishes Patroni's version. */
 export const VERSION_SETTING = 'gong.patroni_version';
 
 /**
- * Runs etcd and Patroni: `python3 start.py HOME ANNOUNCED_HOST`. It is Python because two of its jobs are inside
- * Patroni's process. Patroni's helper that starts PostgreSQL imports it too.
+ * The script that runs etcd and Patroni: `python3 start.py HOME ANNOUNCED_HOST`. It is Python
+ * because it patches Patroni's process. Patroni's helper that starts PostgreSQL imports it too.
  */
 export const STARTER: string = `
 import ctypes, http.client, json, os, signal, socket, ssl, sys, time
