@@ -26,26 +26,25 @@ import { httpOf } from './requests.ts';
 
 const PRODUCTION_ENTRY = fileURLToPath(new URL('../../raft/node/main.ts', import.meta.url));
 
-/** The version that names this Gong's own node. Every other one is a commit. */
+/** The version name of this installation's node. Any other version name is a commit. */
 const CURRENT = 'current';
 
-/** It can be launched, and says everything of itself. */
 export interface RaftTarget extends Target {
   launch(request: LaunchRequest): LaunchSpec;
   probe(url: string, timeoutNs: number): Promise<NodeStatus | undefined>;
 }
 
 /**
- * The reference Raft node as a target.
+ * Creates the target for the reference Raft node.
  *
- * @param entry - the program to start; the production node unless a defect is asked for
- * @param words - what that program takes before what every node takes
+ * @param entry - the program to start; the production node unless a defect is requested
+ * @param words - extra arguments that precede the standard ones
  */
 export function makeRaftTarget(
   entry: string = PRODUCTION_ENTRY,
   words: readonly string[] = [],
 ): RaftTarget {
-  /** The node's program of each commit that was asked for. */
+  /** The bundled node program of each requested commit. */
   const built = new Map<string | undefined, string>();
   const versions: TargetVersions = {
     async prepare(commit, options) {
@@ -86,13 +85,13 @@ const requestOf: TargetRequests['requestOf'] = (invocation, { readMode, model })
   return call === undefined ? undefined : httpOf(call, { readMode, stamp: undefined });
 };
 
-/** The image of the reference node has Node, and the production node as one file. */
+/** The raft image contains Node and the bundled production node. */
 const IN_CONTAINER: ContainerLaunch = {
   image: 'raft',
   hasLibcClock: true,
   launch: (request) => ({
     command: 'node',
-    // The cluster's own network is closed: nobody but its nodes and this machine is in it.
+    // `--insecure` is safe, because only the nodes and this machine are on the cluster's network.
     args: [...RUNTIME_FLAGS, '/gong/raft.mjs', ...argsOf(request), '--insecure'],
     env: {},
   }),
@@ -113,32 +112,32 @@ function argsOf(request: LaunchRequest): readonly string[] {
   ];
 }
 
-/** An older node refuses settings that it does not know, so a version gets only those that were changed. */
+/** An older node rejects unknown settings, so an explicit version gets only non-default ones. */
 function settingsOf({ settings, version }: LaunchRequest): readonly (readonly [string, string])[] {
   const defaults = version === undefined ? {} : resolveSettings({});
   return Object.entries(settings).filter(([name, value]) => defaults[name] !== value);
 }
 
-/** By default a node begins with all that it knows. */
+/** Returns the membership flags. Without them, all known peers are initial members. */
 function joining({ node, peers, initial }: LaunchRequest): readonly string[] {
   if (initial.length === peers.length + 1) return [];
   return [initial.includes(node) ? `--initial=${initial.join(',')}` : '--join'];
 }
 
 function promises(readMode: string): ConsistencyPromise {
-  // `lease` as well, while no clock is more wrong than raft.leaseDrift says.
+  // Lease reads are linearizable too, as long as clock drift stays within raft.leaseDrift.
   if (readMode !== 'stale') return { consistency: 'linearizable', models: MODELS_KNOWN };
   return {
     consistency: 'weaker',
     models: MODELS_KNOWN,
     allows: ['stale-read'],
-    note: 'a node answers reads from what it has, however old that is',
+    note: 'a node serves reads from its local state, however stale',
   };
 }
 
 const ROLES: readonly Role[] = ['leader', 'follower', 'candidate', 'pre-candidate'];
 
-/** The body of `GET /status`; empty when the node sent no JSON object. */
+/** Returns the body of `GET /status`, or an empty object if the response is not a JSON object. */
 async function requestStatus(url: string, timeoutNs: number): Promise<Record<string, unknown>> {
   await using connection = new Connection(url);
   const result = await connection.exchange({ method: 'GET', path: '/status' }, timeoutNs);
@@ -151,7 +150,7 @@ async function requestStatus(url: string, timeoutNs: number): Promise<Record<str
   }
 }
 
-/** Not part of the probe: an upgrade would require it to change, and two commits may have one version. */
+/** Kept out of the probe, where an upgrade must change the version: two commits may share one. */
 async function serverVersion(url: string, timeoutNs: number): Promise<string | undefined> {
   const { version } = await requestStatus(url, timeoutNs);
   return typeof version === 'string' ? version : undefined;

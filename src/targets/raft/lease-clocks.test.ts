@@ -10,19 +10,19 @@ import { defined } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { makeRaftTarget } from './index.ts';
 
-// Generous: a busy machine is no bug.
+// The timeout allows for a busy machine.
 vi.setConfig({ testTimeout: 120_000 });
 
 const PATIENCE = { timeout: 30_000, interval: 50 };
 const target = makeRaftTarget();
 
 test.runIf(hasEngine)(
-  'a leader that is cut off does not believe in its lease for longer because its wall clock went back',
+  "a backward wall-clock jump does not extend a partitioned leader's lease",
   async () => {
     const logDir = mkdtempSync(join(tmpdir(), 'gong-lease-'));
     onTestFinished(() => rmSync(logDir, { recursive: true, force: true }));
     await using cluster = await launchDockerCluster({
-      container: defined(target.container, 'it runs in containers'),
+      container: defined(target.container, 'the target has a container image'),
       nodes: 3,
       logDir,
       settings: {},
@@ -33,7 +33,7 @@ test.runIf(hasEngine)(
     const leaderOf = async (nodes: readonly NodeId[]): Promise<NodeId> => {
       return vi.waitFor(async () => {
         const all = await Promise.all(nodes.map((node) => target.probe(cluster.url(node), SECOND)));
-        return defined(nodes[all.findIndex((one) => one?.role === 'leader')], 'one leads');
+        return defined(nodes[all.findIndex((one) => one?.role === 'leader')], 'a node is the leader');
       }, PATIENCE);
     };
     const ask = async (
@@ -64,12 +64,12 @@ test.runIf(hasEngine)(
       { from: old, to: other },
       { from: other, to: old },
     ]);
-    const cut = await defined(cluster.links, 'it was asked for').cut(links);
-    const clocks = defined(cluster.clocks, 'it was asked for');
+    const cut = await defined(cluster.links, 'the cluster was launched with link faults').cut(links);
+    const clocks = defined(cluster.clocks, 'the cluster was launched with clock faults');
     await using _back = await clocks.jump([old], -3600 * SECOND);
     await write(await leaderOf(others), 2);
 
-    // It has nothing newer, and with its lease it would say so.
+    // The old leader still holds the old value, and would return it if its lease were valid.
     expect(await ask(old, read, 'stale')).toMatchObject({ type: 'ok', value: 1 });
     expect(await ask(old, read)).not.toMatchObject({ type: 'ok' });
     await cut[Symbol.asyncDispose]();

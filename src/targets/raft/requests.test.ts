@@ -5,7 +5,7 @@ import { httpOf } from './requests.ts';
 
 function asked(model: string, f: string, value: Json = null): string {
   const call = callOf(model, { f, key: 'a/b', value });
-  if (call === undefined) throw new Error(`${model} cannot ${f}`);
+  if (call === undefined) throw new Error(`${model} does not support ${f}`);
   const { method, path, body } = httpOf(call, { readMode: 'stale', stamp: undefined });
   return [method, path, ...(body === undefined ? [] : [body])].join(' ');
 }
@@ -36,11 +36,11 @@ test.each<[string, string, Json, string]>([
     'POST /txn {"compares":[{"key":"a/b/x","is":"=","value":"1"}],' +
       '"success":[{"type":"get","key":"a/b/y"}],"failure":[]}',
   ],
-])('%s: %s of %j is a request of the API', (model, f, value, request) => {
+])('the %s operation %s with value %j maps to the expected HTTP request', (model, f, value, request) => {
   expect(asked(model, f, value)).toBe(request);
 });
 
-test('a write of a session says which it is, and that all answers before it have come', () => {
+test('a session write carries its sequence number and acknowledges all earlier responses', () => {
   const command = { type: 'delete', key: 'k' } as const;
   const call = { type: 'command', command } as const;
   const { headers } = httpOf(call, { readMode: 'stale', stamp: { id: 12, sequence: 3 } });

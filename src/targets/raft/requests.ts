@@ -5,10 +5,10 @@ import type { SessionStamp } from '../../raft/client/session-client.ts';
 
 type Command = Extract<Call, { type: 'command' }>['command'];
 
-/** Where each kind of object is read. */
+/** The first path segment for reads of each kind of object. */
 const PLACES = { value: 'kv', set: 'set', queue: 'queue', lock: 'lock' } as const;
 
-/** What the node's API is sent for a call. */
+/** Converts a call to a request of the node's HTTP API. */
 export function httpOf(
   call: Call,
   { readMode, stamp }: { readonly readMode: string; readonly stamp: SessionStamp | undefined },
@@ -20,7 +20,7 @@ export function httpOf(
   const request = commandRequest(call.command);
   if (stamp === undefined) return request;
   const { id, sequence } = stamp;
-  // A client that goes on to a number has the answers to all before.
+  // A client sends a sequence number only after it has the responses to all earlier ones.
   return { ...request, headers: { 'gong-session': `${id}/${sequence}/${sequence}` } };
 }
 

@@ -7,7 +7,7 @@ import { readReply } from './reply.ts';
 
 const WRITE: Invocation = { f: 'write', key: 'k', value: 5 };
 const READ: Invocation = { f: 'read', key: 'k', value: null };
-/** Of whatever ends before: generous, a busy machine is no bug. */
+/** A generous timeout for requests that are expected to finish. */
 const IN_TIME = 60 * SECOND;
 
 async function answering(...answers: Parameters<typeof startAnswering>[0]): Promise<RudeServer> {
@@ -26,7 +26,7 @@ async function invoke(
   return await client.invoke(invocation, IN_TIME);
 }
 
-test('a write that nobody answers may have happened, and is not sent again', async () => {
+test('a Redis write without a complete reply has an unknown outcome and is not retried', async () => {
   const dropped = await answering((socket) => socket.destroy());
   expect(await invoke(dropped, WRITE)).toMatchObject({ type: 'info' });
   expect([dropped.seen.length, dropped.accepted()]).toEqual([1, 1]);
@@ -35,13 +35,13 @@ test('a write that nobody answers may have happened, and is not sent again', asy
   expect(torn.seen).toHaveLength(1);
 });
 
-test('a write that was never sent did not happen', async () => {
+test('a Redis write that was never sent fails', async () => {
   const server = await answering();
   await server[Symbol.asyncDispose]();
   expect(await invoke(server, WRITE)).toMatchObject({ type: 'fail' });
 });
 
-test('a connection that is dropped after an answer costs the next command nothing', async () => {
+test('a connection that closes after a reply does not affect the next command', async () => {
   const server = await answering((socket) => socket.end('+OK\r\n'), '+OK\r\n');
   const options = { readMode: 'primary', model: 'register', inSessions: false };
   await using client = makeRedisTarget().connect(server.url, options);
@@ -54,15 +54,15 @@ test('a connection that is dropped after an answer costs the next command nothin
 test.each([
   ['fail', "READONLY You can't write against a read only replica."],
   ['fail', 'LOADING Redis is loading the dataset in memory'],
-  // Nobody has looked whether they come before or after the command was done.
+  // An unknown error may occur before or after the command was executed.
   ['info', 'ERR what nobody has ever heard of'],
-])('%s: a write that is answered with %s', async (type, error) => {
+])('a Redis write completes as %s after the error %s', async (type, error) => {
   const server = await answering(`-${error}\r\n`);
   expect(await invoke(server, WRITE)).toEqual({ type, error });
   expect(server.seen).toHaveLength(1);
 });
 
-test('a read of the primary is a command that replicas refuse', async () => {
+test('a primary read uses a command that replicas reject', async () => {
   const server = await answering('$1\r\n7\r\n', '$-1\r\n');
   expect(await invoke(server, READ)).toEqual({ type: 'ok', value: 7 });
   expect(server.seen[0]).toContain('GETEX');
@@ -70,7 +70,7 @@ test('a read of the primary is a command that replicas refuse', async () => {
   expect(server.seen[1]).toContain('\r\nGET\r\n');
 });
 
-test('an answer is read when all of it is there', () => {
+test('a RESP reply is parsed only once it is complete', () => {
   const whole = Buffer.from('$4\r\nä\r\n\r\n');
   for (let bytes = 0; bytes < whole.length; bytes++) {
     expect(readReply(whole.subarray(0, bytes))).toBeUndefined();
@@ -83,10 +83,10 @@ test('an answer is read when all of it is there', () => {
 test.each([
   ['ok', [':2\r\n']],
   ['info', [':1\r\n']],
-  // The write is done, whatever this error says of the WAIT.
+  // The write was applied, whatever error the WAIT returns.
   ['info', ['-LOADING\r\n']],
   ['info', []],
-])('%s: a write whose WAIT for two replicas is answered with %j', async (type, answers) => {
+])('a write completes as %s when its WAIT for two replicas gets the replies %j', async (type, answers) => {
   const server = await answering('+OK\r\n', ...answers);
   const options = { readMode: 'primary', model: 'register', inSessions: false };
   await using client = makeRedisTarget('redis', { 'redis.wait': '2' }).connect(server.url, options);
@@ -95,7 +95,7 @@ test.each([
   expect([server.seen.length, server.accepted()]).toEqual([2, 1]);
 });
 
-test('a list is read when all of its elements are there', () => {
+test('a RESP array is parsed only once all of its elements have arrived', () => {
   const whole = Buffer.from('*2\r\n$2\r\nip\r\n:7\r\n');
   expect(readReply(whole.subarray(0, -1))).toBeUndefined();
   expect(readReply(whole)).toEqual({ reply: ['ip', 7], bytes: whole.length });

@@ -10,7 +10,9 @@ import { Connection, countdown } from './connection.ts';
 import { isDefinite } from './errors.ts';
 import { isRefusal, type Reply } from './reply.ts';
 
-/** A client of one server, primary or replica. @param wait - how many replicas must confirm each write */
+/**
+ * Creates a client of one server. @param wait - the number of replicas that must confirm a write
+ */
 export function connectTo(
   url: string,
   { readMode, model }: ConnectOptions,
@@ -27,7 +29,7 @@ export function connectTo(
       const attempted = attemptedBy(await connection.exchange(command, deadlineNs), isCompared);
       if (wait > 0 && call.type === 'command' && attempted.type === 'ok' && attempted.applied) {
         const error = await whyUnconfirmed(connection, wait, leftNs());
-        // The primary has the write. Nothing takes it back, but a failover may lose it.
+        // The primary has applied the write, but a failover may lose it.
         if (error !== undefined) return { type: 'info', error };
       }
       return completionAs(model, invocation, attempted);
@@ -36,13 +38,16 @@ export function connectTo(
   };
 }
 
-/** `WAIT` is about the writes of its own socket, so it must follow their answer at once. */
+/**
+ * Returns an error unless enough replicas confirm. `WAIT` must directly follow the write on its
+ * socket.
+ */
 async function whyUnconfirmed(
   connection: Connection,
   replicas: number,
   leftNs: number,
 ): Promise<string | undefined> {
-  // The rest of the time is for the answer. A time-out of 0 would mean none.
+  // Leave some time for the response. A timeout of 0 would mean no timeout.
   const timeoutMs = Math.max(1, Math.floor((0.8 * leftNs) / MILLISECOND));
   const waited = await connection.exchange(['WAIT', String(replicas), String(timeoutMs)], leftNs);
   if (waited.type !== 'reply') return `WAIT: ${waited.error}`;
@@ -52,7 +57,7 @@ async function whyUnconfirmed(
   return `WAIT: ${JSON.stringify(reply)} of ${replicas} replicas confirmed`;
 }
 
-/** @param isCompared - the answer is whether the value was the expected one */
+/** @param isCompared - whether the reply is the result of a compare-and-set */
 function attemptedBy(exchange: Exchange<Reply>, isCompared: boolean): Attempted {
   if (exchange.type === 'never-sent') return { type: 'refused', error: exchange.error };
   if (exchange.type === 'maybe-sent') return { type: 'unknown', error: exchange.error };
@@ -61,9 +66,9 @@ function attemptedBy(exchange: Exchange<Reply>, isCompared: boolean): Attempted 
     const { refusal: error } = reply;
     return { type: isDefinite(error) ? 'refused' : 'unknown', error };
   }
-  // No command of a client is answered with a list.
+  // No command of this client returns an array.
   if (typeof reply === 'object' && reply !== null)
-    return { type: 'unknown', error: 'an unexpected list' };
+    return { type: 'unknown', error: 'unexpected array reply' };
   return { type: 'ok', value: reply, applied: !isCompared || reply === 1, served: {} };
 }
 
@@ -71,8 +76,8 @@ function notKnown(f: string, model: string): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E405',
-    what: `the redis target cannot ${f} as a ${model}`,
-    why: `it knows the operations of ${MODELS.join(', ')}`,
-    fix: 'choose a workload of these: gong workloads',
+    what: `the redis target does not support ${f} with the model ${model}`,
+    why: `the supported models are ${MODELS.join(', ')}`,
+    fix: 'choose a workload with one of these models (see gong workloads)',
   });
 }

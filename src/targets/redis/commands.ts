@@ -1,7 +1,7 @@
 import { assertNever } from '../../lib/assert.ts';
 import type { Call } from '../../raft/client/calls.ts';
 
-/** Models of which every operation is one command. */
+/** The models in which each operation is a single Redis command. */
 export const MODELS: readonly string[] = [
   'register',
   'cas-register',
@@ -22,8 +22,8 @@ export const FUNCTIONS: readonly string[] = [
 ];
 
 /**
- * Compares by value, in one step. An empty text stands for an absent key: no value is one. It begins with what
- * counts as a write and changes nothing, so that a replica refuses it before it compares with old data.
+ * An atomic compare-and-set by value. An empty string means an absent key, as no value is empty.
+ * The initial no-op write makes a replica reject the script before it compares stale data.
  */
 const COMPARE_AND_SET = `redis.call('PERSIST', KEYS[1])
 local found = redis.call('GET', KEYS[1]) or ''
@@ -32,13 +32,14 @@ if ARGV[2] == '' then redis.call('DEL', KEYS[1]) else redis.call('SET', KEYS[1],
 return 1`;
 
 /**
+ * Maps a call to a Redis command, or to undefined if it is unsupported.
+ *
  * @param readMode - `primary` or `any`
- * @returns undefined for what Redis is not asked for here
  */
 export function commandOf(call: Call, readMode: string): readonly string[] | undefined {
   if (call.type === 'read') {
     if (call.of !== 'value') return undefined;
-    // It takes away a time-out that no key has. That counts as a write, and a replica refuses it.
+    // PERSIST is a no-op here, but it counts as a write, so a replica rejects the command.
     return readMode === 'primary' ? ['GETEX', call.key, 'PERSIST'] : ['GET', call.key];
   }
   const { command } = call;

@@ -1,18 +1,18 @@
 /**
- * Errors by their first word after which a command certainly did nothing, each with its reason. After every
- * other one, also one that is not known here, it may have done something. Source: `processCommand` in `server.c` of
- * Redis 7.0, which looks at all of these before it runs a command.
+ * Error prefixes that prove that a command had no effect, each with its reason. After any other
+ * error, including unknown ones, it may have had one. Source: `processCommand` in `server.c` of
+ * Redis 7.0, which checks all of these before it runs a command.
  */
 const DEFINITE: ReadonlyMap<string, string> = new Map([
-  ['READONLY', 'a replica refuses what might write'],
-  ['LOADING', 'a server that has just started reads its data first'],
-  ['MASTERDOWN', 'a replica that is set to serve no old data has lost its primary'],
-  ['NOREPLICAS', 'the primary has fewer replicas than it is set to need'],
-  ['MISCONF', 'the server cannot store anything, and takes no writes'],
-  ['NOAUTH', 'who may do it is looked at first'],
+  ['READONLY', 'a replica rejects commands that might write'],
+  ['LOADING', 'a server that has just started loads its data first'],
+  ['MASTERDOWN', 'a replica that must not serve stale data has lost its primary'],
+  ['NOREPLICAS', 'the primary has fewer replicas than it requires'],
+  ['MISCONF', 'the server cannot persist data and rejects writes'],
+  ['NOAUTH', 'authentication is checked first'],
 ]);
 
-/** True when the command that was answered with this error certainly did nothing. */
+/** Returns whether this error proves that the command had no effect. */
 export function isDefinite(refusal: string): boolean {
   return DEFINITE.has(refusal.split(' ')[0] ?? '');
 }

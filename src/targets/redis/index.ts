@@ -21,7 +21,7 @@ import { electionTimeoutNsMax, rolesOf } from './sentinel.ts';
 import { readServerSettings } from './server-settings.ts';
 import { redisSettings, type Settings } from './settings.ts';
 
-/** Redis or Valkey: a primary, its replicas, and perhaps Sentinels that replace the primary. */
+/** Creates the Redis or Valkey target: a primary, replicas, and optional Sentinels for failover. */
 export function makeRedisTarget(
   flavor: 'redis' | 'valkey' = 'redis',
   chosen: Settings = {},
@@ -55,7 +55,7 @@ export function makeRedisTarget(
       versions: {
         ...debianVersions('redis'),
         whyNoDowngrade:
-          'Redis 7.0 cannot read the snapshots of 8.0, neither from its disk nor from a primary',
+          'Redis 7.0 cannot read the snapshots of 8.0, either from disk or from a primary',
       },
       container: { image: 'redis', launch: (request) => launch(request, IN_CONTAINER) },
     }),

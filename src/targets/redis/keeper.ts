@@ -1,4 +1,4 @@
-/** Runs a server or a Sentinel behind a relay: `node keeper.ts JSON`. */
+/** Runs a Redis server or Sentinel behind a relay. Usage: `node wrapper.ts JSON`. */
 import { existsSync, renameSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SECOND } from '../../lib/duration.ts';
@@ -9,11 +9,11 @@ import { Connection } from './connection.ts';
 import type { KeptRedis } from './launch.ts';
 import { isRefusal } from './reply.ts';
 
-// Gong's own launch wrote it.
+// Gong generated this argument, so it needs no validation.
 const kept = JSON.parse(process.argv[2] ?? '') as KeptRedis;
 const { config, server, setup } = kept;
 if (config !== undefined && !existsSync(config.file)) {
-  // A kill must not leave an empty file: a replica would start as a primary.
+  // Write atomically: with an empty file after a kill, a replica would start as a primary.
   writeFileSync(`${config.file}.new`, `${config.lines.join('\n')}\n`, { flush: true });
   renameSync(`${config.file}.new`, config.file);
 }
@@ -21,7 +21,7 @@ if (kept.relay === undefined) await relay(kept.behindLinks, () => open(server));
 else await startRelay(kept.relay);
 await Promise.all([runToEnd(kept), sendSetup()]);
 
-/** Tries until the program listens. */
+/** Sends the setup command, retrying until the server listens. */
 async function sendSetup(): Promise<void> {
   if (setup === undefined) return;
   await using connection = new Connection(`redis://${server.host}:${server.port}`);

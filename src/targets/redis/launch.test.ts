@@ -24,13 +24,13 @@ function argsOf(request: LaunchRequest): string {
   return kept.args.join(' ');
 }
 
-test('the first node is the primary, and the others follow it through their links', () => {
+test('the first Redis node is the primary, and the others replicate from it through their links', () => {
   expect(argsOf(REQUEST)).not.toContain('--replicaof');
   const peers = [{ id: n1, host: '127.0.0.1', port: 7_106 }];
   expect(argsOf({ ...REQUEST, node: n2, peers })).toContain('--replicaof 127.0.0.1 7106');
 });
 
-test('only what is on the disk before it is acknowledged is promised to survive', () => {
+test('Redis is expected to be linearizable only with primary reads and fsync=always', () => {
   expect(argsOf(REQUEST)).toContain('--appendonly yes --appendfsync always');
   expect(argsOf({ ...REQUEST, settings: { 'redis.fsync': 'never' } })).toContain('--appendonly no');
   const promised = (readMode: string, fsync: string) =>
@@ -40,7 +40,7 @@ test('only what is on the disk before it is acknowledged is promised to survive'
   expect(promised('primary', 'everysec')).toBe('weaker');
 });
 
-test('a setting that redis does not have is refused, and so is an unknown value', () => {
+test('an unknown Redis setting or an invalid value is rejected', () => {
   for (const settings of [{ 'redis.sync': 'always' }, { 'redis.fsync': 'often' }]) {
     expect(() => makeRedisTarget().resolveSettings(settings)).toThrow(
       expect.objectContaining({ code: 'GONG-E406' }) as Error,
@@ -49,7 +49,7 @@ test('a setting that redis does not have is refused, and so is an unknown value'
 });
 
 test.each([{ 'redis.wait': '2' }, { 'redis.minReplicas': '2' }, { 'redis.sentinels': '1' }])(
-  'two nodes are too few for %o',
+  'two nodes are too few for the Redis settings %o',
   (settings) => {
     expect(() => argsOf({ ...REQUEST, settings })).toThrow(
       expect.objectContaining({ code: 'GONG-E451' }) as Error,

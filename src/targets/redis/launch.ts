@@ -13,18 +13,18 @@ import { type Flavor, redisSettings, type RedisTunables } from './settings.ts';
 
 const KEEPER = fileURLToPath(new URL('./keeper.ts', import.meta.url));
 
-/** A server logs one of these when an assertion fails or it gives up, and never otherwise. */
+/** A server logs these lines only on a failed assertion or a panic. */
 export const FATAL_PATTERNS: readonly RegExp[] = [/=== ASSERTION FAILED/, /Guru Meditation/];
 
-/** What `keeper.ts` is told. */
+/** The argument of `wrapper.ts`. */
 export interface KeptRedis extends KeptProgram {
-  /** Where clients reach the server. */
+  /** The address on which the server serves clients. */
   readonly server: Place;
-  /** Where connections arrive that came through a link: Redis itself has one port for all. */
+  /** The address at which connections arrive from a link, since Redis has no separate peer port. */
   readonly behindLinks: Place;
-  /** Needed where nodes on one machine tell each other their addresses. */
+  /** Needed when nodes on one machine advertise their addresses to each other. */
   readonly relay?: RelayPlan | undefined;
-  /** Written at the first start only: the program keeps the results of failovers there. */
+  /** Written only at the first start, because Redis records failovers in this file. */
   readonly config?: { readonly file: string; readonly lines: readonly string[] };
   /** A command to send after every start. */
   readonly setup?: readonly string[];
@@ -32,28 +32,28 @@ export interface KeptRedis extends KeptProgram {
 
 export interface RedisNodeParts {
   readonly program: Pick<FoundProgram, 'file' | 'env'>;
-  /** The command for `keeper.ts`. */
+  /** The command that runs `wrapper.ts`. */
   readonly keeper: readonly [command: string, program: string];
-  /** Added to the arguments of the program. */
+  /** Extra arguments for the server. */
   readonly args?: readonly string[];
 }
 
 export const IN_CONTAINER: RedisNodeParts = {
   program: { file: 'redis-server', env: {} },
   keeper: ['node', '/gong/redis-keeper.mjs'],
-  // Clients come from outside of the container, through a port that is published on loopback only.
+  // Clients connect from outside the container, through a port published only on loopback.
   args: ['--protected-mode', 'no'],
 };
 
-/** @throws UserError when this machine does not have the program */
+/** @throws UserError when the program is not installed */
 export function onThisMachine(program: string, { version }: LaunchRequest): RedisNodeParts {
   return { program: requireProgram(program, version), keeper: [process.execPath, KEEPER] };
 }
 
 /**
- * The command of one node. The first one begins as the primary, and the last ones may be Sentinels.
+ * Returns a node's command. The first node starts as the primary; the last ones may be Sentinels.
  *
- * @throws UserError (`usage`) when the settings are wrong, or do not fit the number of nodes
+ * @throws UserError (`usage`) when the settings are invalid or need more nodes
  */
 export function redisNode(
   request: LaunchRequest,
@@ -82,7 +82,7 @@ export function redisNode(
   return { command: keeper[0], args: [keeper[1], JSON.stringify(kept)], env: {} };
 }
 
-/** The address of a node that Sentinels pass on. It leads every caller through its own link. */
+/** Returns a node's advertised address, which routes every caller through its own link. */
 export function announcedBy(request: LaunchRequest, node: string): Place {
   const { peers, host, peerPort: port } = request;
   return (
@@ -101,7 +101,7 @@ function withFailover(
   const source = addresses === undefined ? [] : ['--bind-source-addr', addresses.sourceOf(node)];
   const file = path.resolve(dataDir, 'node.conf');
   const own = announcedBy(request, node);
-  const primary = announcedBy(request, defined(initial[0], 'a cluster has a node'));
+  const primary = announcedBy(request, defined(initial[0], 'a cluster has at least one node'));
   if (roles[node] === 'server') {
     const lines = node === initial[0] ? [] : [`replicaof ${wordsOf(primary)}`];
     const announce = flags({ 'replica-announce-ip': own.host, 'replica-announce-port': own.port });
@@ -128,7 +128,7 @@ function serverArgs({ fsync, minReplicas }: RedisTunables): readonly string[] {
     save: '',
     appendonly: fsync === 'never' ? 'no' : 'yes',
     ...(fsync === 'never' ? {} : { appendfsync: fsync }),
-    // Replicas are there a moment after the primary, and not five seconds.
+    // Start replica synchronization immediately instead of after five seconds.
     'repl-diskless-sync-delay': 0,
     ...(minReplicas > 0 && { 'min-replicas-to-write': minReplicas, 'min-replicas-max-lag': 1 }),
   });
@@ -149,8 +149,8 @@ function requireReplicas(
   throw new UserError({
     kind: 'usage',
     code: 'GONG-E451',
-    what: `--nodes ${nodes} is too few for these settings of ${flavor}`,
-    why: `the run needs 1 as primary, ${replicas} as replica and ${sentinels} as Sentinel`,
+    what: `--nodes ${nodes} is too few for these ${flavor} settings`,
+    why: `the required nodes are: primary 1, replicas ${replicas}, Sentinels ${sentinels}`,
     fix: `pass --nodes ${nodesMin} or more`,
   });
 }

@@ -10,14 +10,14 @@ import { connectTo } from './client.ts';
 import { makeRedisTarget } from './index.ts';
 import { startCluster, untilServing, WAIT } from './testing/cluster.ts';
 
-// Generous: a busy machine is no bug.
+// The timeouts allow for a busy machine.
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 
 const [primary, replica] = ['n1', 'n2'].map(nodeId) as [NodeId, NodeId];
 const flavors = (await present('valkey')) ? (['redis', 'valkey'] as const) : (['redis'] as const);
 
 describe.runIf(await present('redis')).each(flavors)(
-  'a primary of %s and its replica',
+  'a %s primary with one replica',
   (flavor) => {
     const target = makeRedisTarget(flavor);
     const closing = new AsyncDisposableStack();
@@ -39,7 +39,7 @@ describe.runIf(await present('redis')).each(flavors)(
       return await client.invoke({ f, key: model, value }, 5 * SECOND);
     }
 
-    test('each model does its operations', async () => {
+    test('registers, counters, lists and queues return the expected results', async () => {
       const told = async (model: string, ...operation: readonly [string, Json]) => {
         const completion = await ask(primary, operation, model);
         expect(completion).toMatchObject({ type: 'ok' });
@@ -59,7 +59,7 @@ describe.runIf(await present('redis')).each(flavors)(
       expect(await told('queue', 'dequeue', null)).toBe(2);
     });
 
-    test('a replica refuses what only the primary may answer', async () => {
+    test('a replica rejects writes, compare-and-set and primary reads', async () => {
       const asked = [
         ['write', 1],
         ['read', null],
@@ -71,12 +71,12 @@ describe.runIf(await present('redis')).each(flavors)(
       }
     });
 
-    test('a replica behind a cut serves old data, and catches up afterwards', async () => {
+    test('a partitioned replica serves stale data and catches up after the heal', async () => {
       const read = () => ask(replica, ['read', null], 'cas-register', 'any');
       expect(await ask(primary, ['write', 1])).toMatchObject({ type: 'ok' });
       await vi.waitFor(async () => expect(await read()).toMatchObject({ value: 1 }), WAIT);
       {
-        const links = defined(cluster.links, 'links go through proxies');
+        const links = defined(cluster.links, 'the cluster has link proxies');
         await using _cut = await links.cut([
           { from: primary, to: replica },
           { from: replica, to: primary },
@@ -87,8 +87,8 @@ describe.runIf(await present('redis')).each(flavors)(
       await vi.waitFor(async () => expect(await read()).toMatchObject({ value: 2 }), WAIT);
     });
 
-    test('a primary that was killed has everything that it acknowledged', async () => {
-      const processes = defined(cluster.processes, 'they are processes');
+    test('a killed primary retains all acknowledged writes', async () => {
+      const processes = defined(cluster.processes, 'the cluster has process control');
       expect(await ask(primary, ['write', 3])).toMatchObject({ type: 'ok' });
       await processes.kill(primary);
       expect(await ask(primary, ['read', null])).toMatchObject({ type: 'fail' });

@@ -5,20 +5,20 @@ import { isRefusal, type Reply } from './reply.ts';
 import { GROUP, wordsOf } from './sentinel.ts';
 
 type Fields = ReadonlyMap<string, string>;
-/** Null when there is no answer. */
+/** Sends a command and returns its reply, or null if there is none. */
 type Ask = (...words: readonly string[]) => Promise<Reply>;
 
 /**
- * Asks the nodes of one cluster how they are. Servers know no terms, but Sentinels number their failovers. So the
- * term of a server is the last epoch in which a Sentinel named it, or the server that it follows, as the primary.
+ * Probes the nodes of one cluster. Redis has no terms, but Sentinels number their failovers. A
+ * server's term is the last epoch in which a Sentinel reported it, or its primary, as the primary.
  */
 export class Prober {
-  /** Nodes by the address that they announce. Empty without Sentinels. */
+  /** Node names by advertised address. Empty without Sentinels. */
   readonly #names = new Map<string, string>();
   /** The last epoch in which each node was the primary. */
   readonly #epochs = new Map<string | undefined, number>();
 
-  /** Tells it of a node in a cluster with Sentinels. */
+  /** Registers a node of a cluster with Sentinels. */
   add(node: string, announced: Place): void {
     this.#names.set(wordsOf(announced), node);
   }
@@ -30,14 +30,14 @@ export class Prober {
       const result = await connection.exchange(words, leftNs());
       return result.type === 'reply' ? result.reply : null;
     };
-    // While a server reads its data from the disk it tells its state, and refuses this.
+    // A server that is loading its data responds to INFO but rejects PING.
     const pong = await ask('PING');
     if (pong !== 'PONG') return isRefusal(pong) ? { failure: pong.refusal } : undefined;
     const text = await ask('INFO');
     if (typeof text !== 'string') return undefined;
     const info = fieldsOf(text.split('\r\n').flatMap((line) => `${line}:`.split(':', 2)));
     if (!info.has('role') && this.#names.size === 0)
-      return { failure: 'it holds no data: name servers, not Sentinels' };
+      return { failure: 'the endpoint is a Sentinel, which holds no data; pass the servers instead' };
     const status = await (info.has('role') ? this.#ofServer(info, ask) : this.#ofSentinel(ask));
     return (
       status && { ...status, version: info.get('valkey_version') ?? info.get('redis_version') }
@@ -47,7 +47,7 @@ export class Prober {
   async #ofServer(info: Fields, ask: Ask): Promise<NodeStatus | undefined> {
     const isPrimary = info.get('role') === 'master';
     const isLinked = info.get('master_link_status') === 'up';
-    // A replica counts from 1 while it has never heard from its primary. It has nothing to serve then.
+    // A replica's offset is 1 until it first syncs, and until then it has nothing to serve.
     const hasData = Number(info.get('slave_repl_offset')) > 1;
     if (!isPrimary && !isLinked && !hasData) return undefined;
     if (this.#names.size === 0) return { role: isPrimary ? 'leader' : 'follower', term: 0 };
@@ -69,10 +69,10 @@ export class Prober {
     if (leader === undefined) return undefined;
     const term = Number(primary.get('config-epoch'));
     const flags = primary.get('flags') ?? '';
-    // The Sentinel that runs a failover tells the new epoch with the old address.
+    // The Sentinel that runs a failover reports the new epoch with the old address.
     if (flags.includes('failover_in_progress')) return { role: 'follower', term };
     this.#epochs.set(leader, Math.max(term, this.#epochs.get(leader) ?? 0));
-    // Any other flag says that it doubts the primary.
+    // Any other flag means that the Sentinel suspects the primary.
     return { role: 'follower', term, leader: flags === 'master' ? leader : undefined };
   }
 
@@ -81,7 +81,7 @@ export class Prober {
   }
 }
 
-/** Reads a list of names and values in turn. */
+/** Parses a reply of alternating names and values. */
 export function fieldsOf(reply: Reply): Fields {
   const words = Array.isArray(reply) ? reply.map(String) : [];
   return new Map(words.flatMap((name, i) => (i % 2 === 0 ? [[name, words[i + 1] ?? '']] : [])));

@@ -19,13 +19,13 @@ export function promises(flavor: Flavor, context: PromiseContext): ConsistencyPr
   if (sentinels > 0 || serverSettings?.[`${flavor}.hasSentinels`] === 'true') {
     const note =
       wait === 0
-        ? 'a replaced primary may still serve clients, and a failover loses its unreplicated writes'
-        : 'a replaced primary may still serve clients, and WAIT only makes lost writes less likely';
+        ? 'a deposed primary may still serve clients, and a failover loses its unreplicated writes'
+        : 'a deposed primary may still serve clients, and WAIT only makes lost writes less likely';
     weaknesses.push({ allows: [...loss, 'stale-read'], note });
   }
   const common = { models: MODELS, ...(weaknesses.length > 0 && { weaknesses }) };
   if (readMode === 'any' && hasReads(model)) {
-    const note = 'a replica answers reads from what has reached it';
+    const note = 'a replica serves reads from the data that it has received so far';
     return { ...common, consistency: 'weaker', allows: ['stale-read'], note };
   }
   if (weaknesses.length === 0) return { ...common, consistency: 'linearizable' };
@@ -35,10 +35,10 @@ export function promises(flavor: Flavor, context: PromiseContext): ConsistencyPr
 }
 
 /**
- * The weakness of servers that acknowledge writes before they sync them; empty if they sync first. Servers of
- * `--endpoints` have Redis's default, no append-only file, until they report another setting.
+ * Returns the weakness of servers that acknowledge writes before syncing them, if any. External
+ * servers are assumed to have no append-only file (Redis's default) unless they report one.
  *
- * @param consequence - a clause: the effect of a restart
+ * @param consequence - a clause that describes the effect of a restart
  */
 export function restartWeaknesses(
   flavor: Flavor,
@@ -51,7 +51,7 @@ export function restartWeaknesses(
     return isSynced ? [] : [{ allows, note: consequence, faults: RESTARTS }];
   }
   if (serverSettings[`${flavor}.fsync`] === 'always') return [];
-  // These servers may also restart without a fault of the run.
+  // External servers may also restart without an injected fault.
   return [
     {
       allows,

@@ -1,9 +1,9 @@
 import type { Frame } from '../tcp/connection.ts';
 
-/** What Redis answers (RESP 2). */
+/** A Redis reply (RESP 2). */
 export type Reply = string | number | null | RefusedCommand | readonly Reply[];
 
-/** An error that Redis answered: `READONLY You can't write …`. */
+/** An error reply, such as `READONLY You can't write …`. */
 export interface RefusedCommand {
   readonly refusal: string;
 }
@@ -14,11 +14,7 @@ export function isRefusal(reply: Reply): reply is RefusedCommand {
 
 type ReadReply = Frame<Reply>;
 
-/**
- * Reads one answer from the beginning of what has arrived.
- *
- * @returns undefined while more has to come
- */
+/** Parses one reply from the start of the buffer. Returns undefined while it is incomplete. */
 export function readReply(from: Buffer): ReadReply | 'malformed' | undefined {
   const end = from.indexOf('\r\n');
   if (end < 0) return undefined;
@@ -40,7 +36,7 @@ export function readReply(from: Buffer): ReadReply | 'malformed' | undefined {
   }
 }
 
-/** A text stands behind its length; -1 is nothing at all. */
+/** Parses a bulk string. A length of -1 means null. */
 function readText(
   from: Buffer,
   length: string,
@@ -53,7 +49,7 @@ function readText(
   return { reply: from.toString('utf8', start, end), bytes: end + 2 };
 }
 
-/** Nothing here asks for lists within lists. */
+/** Parses a flat array. No command used here returns nested arrays. */
 function readList(
   from: Buffer,
   length: string,

@@ -10,9 +10,9 @@ import { startCluster, untilServing, WAIT } from './testing/cluster.ts';
 vi.setConfig({ testTimeout: 300_000 });
 
 test.runIf(await present('redis'))(
-  'a failover loses what a cut-off primary acknowledged',
+  'a Redis failover loses the writes that a partitioned primary acknowledged',
   async () => {
-    // Long enough that a busy machine causes no failover of its own.
+    // `downAfter` is long enough that a busy machine does not trigger a failover.
     const settings = { 'redis.sentinels': '1', 'redis.downAfter': '5s' };
     const target = makeRedisTarget('redis', settings);
     await using closing = new AsyncDisposableStack();
@@ -30,7 +30,7 @@ test.runIf(await present('redis'))(
         const at = all.findIndex(
           (one) => one !== undefined && 'role' in one && one.role === 'leader',
         );
-        const leader = defined(nodes[at], 'one leads');
+        const leader = defined(nodes[at], 'a node is the leader');
         const { term } = all[at] as { readonly term: number };
         for (const one of all) expect(one).toMatchObject({ leader, term });
         return { leader, term };
@@ -51,7 +51,7 @@ test.runIf(await present('redis'))(
     const { leader } = await agreed(cluster.nodes);
     expect(await ask(leader, 'read', null)).toEqual({ type: 'ok', value: 1 });
 
-    // The old primary remembers that it is a replica now, with no Sentinel to tell it.
+    // After a restart, the old primary remains a replica even without contact to a Sentinel.
     await cluster.processes.kill(old);
     await using _cut = await cluster.links.cut(others.map((from) => ({ from, to: old })));
     await cluster.processes.start(old);

@@ -4,18 +4,18 @@ import type { NodeRole } from '../../lib/roles.ts';
 import type { Place } from '../relay/tcp.ts';
 import type { RedisTunables } from './settings.ts';
 
-/** What Sentinels call the primary with its replicas. */
+/** The Sentinels' name for the monitored primary and its replicas. */
 export const GROUP = 'gong';
 
 /**
- * Shortens waits that have no setting, in milliseconds. Otherwise a Sentinel does nothing for 30 s after a pause,
- * and an old primary stays one for up to 20 s after it is back: longer than the time between two faults.
- * Pings must come well within `downAfter`, or a new primary counts as dead before its first one.
+ * Shortens Sentinel timers (in ms) that have no setting. By default, a Sentinel is idle for 30 s
+ * after a pause, and an old primary keeps its role for up to 20 s: longer than the time between
+ * faults. Pings must come well within `downAfter`, or a new primary would count as down.
  */
 export const SHORTEN_WAITS: readonly string[] =
   'SENTINEL DEBUG tilt-period 1000 info-period 1000 publish-period 500 ping-period 500'.split(' ');
 
-/** A failover that fails, for example by a split vote, is tried again after twice this time. */
+/** A failed failover, for example after a split vote, is retried after twice this time. */
 const FAILOVER_TIMEOUT_NS = 2 * SECOND;
 
 export function rolesOf({ sentinels }: RedisTunables): readonly NodeRole[] | undefined {
@@ -23,12 +23,12 @@ export function rolesOf({ sentinels }: RedisTunables): readonly NodeRole[] | und
   return [{ name: 'server' }, { name: 'sentinel', nodes: sentinels, servesClients: false }];
 }
 
-/** How long Sentinels need to notice a dead primary, and to vote a second time. */
+/** Returns the time that Sentinels need to detect a dead primary and hold a second vote. */
 export function electionTimeoutNsMax({ downAfterNs }: RedisTunables): number {
   return downAfterNs + 2 * FAILOVER_TIMEOUT_NS;
 }
 
-/** The addresses that a Sentinel starts with. */
+/** The addresses that a Sentinel knows at startup. */
 export interface Watched {
   readonly own: Place;
   readonly primary: Place;
@@ -36,7 +36,9 @@ export interface Watched {
   readonly otherSentinels: readonly Place[];
 }
 
-/** A Sentinel's first configuration. It names all nodes, so that no fault comes before they are discovered. */
+/**
+ * Returns a Sentinel's initial configuration. It lists all nodes, so no fault precedes discovery.
+ */
 export function sentinelConfig(
   { own, primary, replicas, otherSentinels }: Watched,
   { sentinels, downAfterNs }: RedisTunables,
@@ -53,12 +55,12 @@ export function sentinelConfig(
   ].map((line) => `sentinel ${line}`);
 }
 
-/** An address as a configuration file has it. */
+/** Formats an address as `HOST PORT`, for a configuration file. */
 export function wordsOf({ host, port }: Place): string {
   return `${host} ${port}`;
 }
 
-/** Any 40 hexadecimal digits that differ between Sentinels. */
+/** Derives a unique Sentinel id of 40 hexadecimal digits. */
 function idOf(place: Place): string {
   return createHash('sha256').update(wordsOf(place)).digest('hex').slice(0, 40);
 }

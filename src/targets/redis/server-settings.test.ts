@@ -14,7 +14,7 @@ test.each([
   [{}, 'never'],
   [{ 'redis.fsync': 'always' }, 'always'],
 ])(
-  'a server that refuses CONFIG, with the settings %j, counts as %s',
+  'a server that rejects CONFIG, given the settings %j, is assumed to have fsync=%s',
   async (explicitSettings, fsync) => {
     const refusal = '-ERR unknown command\r\n';
     await using server = await startAnswering([refusal, refusal]);
@@ -23,22 +23,22 @@ test.each([
   },
 );
 
-test('a server that does not respond has no settings', async () => {
+test('reading the settings of an unresponsive server fails with an error that names it', async () => {
   await using server = await startAnswering([]);
   const request = { ...REQUEST, endpoints: [server.url] };
   await expect(readServerSettings('redis', request)).rejects.toThrow(new URL(server.url).host);
 });
 
-describe.runIf(await present('redis'))('two running servers', () => {
+describe.runIf(await present('redis'))('two running Redis servers', () => {
   test(
-    'report the least durable setting, Sentinels and versions',
+    'running servers report the least durable fsync setting, Sentinels and their version',
     { timeout: 120_000 },
     async () => {
       await using closing = new AsyncDisposableStack();
       const target = makeRedlockTarget();
       const cluster = await startCluster(closing, target, 2);
       const endpoints = cluster.nodes.map((node) => cluster.url(node));
-      const url = defined(endpoints[1], 'there are two');
+      const url = defined(endpoints[1], 'the cluster has two nodes');
       const connection = closing.use(new Connection(url));
       const readAfter = async (command: string) => {
         await connection.exchange(command.split(' '), REQUEST.timeoutNs);

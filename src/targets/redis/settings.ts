@@ -1,7 +1,7 @@
 import { duration, integer, oneOf } from '../../lib/setting-forms.ts';
 import { defineSettings, type RawSettings, type SettingsParser } from '../define-settings.ts';
 
-/** The name of a target, which stands before the names of its settings. */
+/** The target's name, which is also the prefix of its settings. */
 export type Flavor = 'redis' | 'valkey' | 'redlock';
 export type Settings = RawSettings;
 

@@ -3,39 +3,39 @@ import type { Socket } from 'node:net';
 import type { LaunchRequest } from '../../contracts/target.ts';
 import { open, type Place, relay } from './tcp.ts';
 
-/** Leads what nodes say to each other through their links. */
+/** The configuration of a relay that routes a node's incoming peer traffic through the links. */
 export interface RelayPlan {
   readonly node: string;
-  /** Where this node's server listens. */
+  /** The address on which this node's server listens. */
   readonly server: Place;
-  /** Where all others dial it. */
+  /** The advertised address to which other nodes connect. */
   readonly announced: Place;
-  /** Where connections arrive that came through a link. */
+  /** The address at which connections arrive from a link. */
   readonly behindLinks: Place;
-  /** A SOCKS5 proxy that takes a connection to the link of whoever its user name says. */
+  /** The SOCKS5 proxy that selects a link by the caller's user name. */
   readonly proxy: Place;
-  /** What this node is called there: an IPv4 address. */
+  /** This node's IPv4 address in the SOCKS proxy. */
   readonly proxyHost: string;
-  /** Nodes by the address that they dial from. */
+  /** Node names by source address. */
   readonly callers: Readonly<Record<string, string>>;
 }
 
-/** The loopback addresses of a cluster whose nodes tell each other where they are. */
+/** The loopback addresses of a cluster whose nodes advertise their addresses to each other. */
 export interface Addresses {
-  /** Where all others dial this node. */
+  /** Returns the address to which other nodes connect. */
   readonly announcedBy: (node: string) => Place;
-  /** The address that this node must dial from. */
+  /** Returns the source address that a node must use. */
   readonly sourceOf: (node: string) => string;
-  /** The plan for the node of the request, whose server listens there. */
+  /** Returns the relay configuration of the launched node, given its server's address. */
   readonly planFor: (server: Place) => RelayPlan;
 }
 
 /**
- * For servers that know one address of each other, the same for all, and cannot use a proxy. Each node gets two
- * addresses of this machine: it dials from one and announces the other. There a relay sees from the caller's
- * address which link a connection belongs to.
+ * Assigns addresses for servers that advertise one address to all peers and cannot use a proxy.
+ * Each node connects from one loopback address and advertises another, where a relay selects the
+ * link by the caller's address.
  *
- * @returns undefined where `peers` says the same to all nodes
+ * @returns undefined if the cluster has no link proxies
  */
 export function addressesOf({
   node,
@@ -61,28 +61,30 @@ export function addressesOf({
   return { announcedBy, sourceOf, planFor };
 }
 
-/** Linux answers on all of 127.0.0.0/8. A port that belongs to this cluster alone makes the address its own. */
+/**
+ * Derives a loopback address from a port that this cluster owns. Linux routes all of 127.0.0.0/8.
+ */
 export function addressAt(port: number, last: number): string {
   return `127.${64 + (port >> 9)}.${(port >> 1) & 255}.${last}`;
 }
 
-/** A loopback address for the node with this peer port alone, in a cluster without links. */
+/** Returns a unique loopback address for a peer port, in a cluster without link proxies. */
 export function directAddress(peerPort: number): Place {
-  // Two neighbouring ports differ only in the last byte of the address.
+  // Adjacent ports differ only in the last byte of the address.
   return { host: addressAt(peerPort, 1 + (peerPort % 2)), port: peerPort };
 }
 
-/** Listens in place of the server. Rejects when a port is taken. */
+/** Listens on the advertised address instead of the server. Rejects when a port is in use. */
 export async function startRelay(plan: RelayPlan): Promise<void> {
   await relay(plan.announced, async (socket) => {
     const caller = plan.callers[socket.remoteAddress ?? ''];
-    if (caller === undefined) throw new Error(`${socket.remoteAddress} is no node`);
+    if (caller === undefined) throw new Error(`${socket.remoteAddress} is not the address of a node`);
     return caller === plan.node ? open(plan.server) : throughLink(plan, caller);
   });
   await relay(plan.behindLinks, () => open(plan.server));
 }
 
-/** The client's half of SOCKS5 with a user name (RFC 1928, RFC 1929). */
+/** Connects through a link, as a SOCKS5 client with a user name (RFC 1928, RFC 1929). */
 export async function throughLink(
   { proxy, proxyHost }: Pick<RelayPlan, 'proxy' | 'proxyHost'>,
   caller: string,
@@ -94,7 +96,7 @@ export async function throughLink(
     await ask(socket, [1, user.length, ...user, 1, 0x67], 2);
     const host = proxyHost.split('.').map(Number);
     const answer = await ask(socket, [5, 1, 0, 1, ...host, 0, 1], 10);
-    if (answer[1] !== 0) throw new Error(`the proxy refused with ${answer[1]}`);
+    if (answer[1] !== 0) throw new Error(`the SOCKS proxy refused the connection with code ${answer[1]}`);
     return socket;
   } catch (error) {
     socket.destroy();

@@ -6,19 +6,19 @@ import { constants } from 'node:os';
 export interface KeptProgram {
   readonly command: string;
   readonly args: readonly string[];
-  /** Added to the environment of the program alone. */
+  /** Environment variables for the program only, not for the wrapper. */
   readonly env: Readonly<Record<string, string>>;
 }
 
-/** Runs a store's program, and ends this process as that ended. */
+/** Runs a store's program, then exits this process with the same status. */
 export async function runToEnd({ command, args, env }: KeptProgram): Promise<never> {
   const child = spawn(command, args, {
     stdio: ['ignore', 'inherit', 'inherit'],
     env: { ...process.env, ...env },
   });
-  // Signals reach the whole process group, the program as well. This process ends with it, and not before.
+  // Signals reach the whole process group, so ignore SIGTERM and wait for the program's exit.
   process.on('SIGTERM', () => {
-    // In a container only the first process gets the signal.
+    // In a container, only PID 1 gets the signal.
     if (process.pid === 1) child.kill('SIGTERM');
   });
   process.stdin.on('close', () => child.kill('SIGKILL'));
@@ -27,6 +27,6 @@ export async function runToEnd({ command, args, env }: KeptProgram): Promise<nev
   const { signalCode, exitCode } = child;
   if (signalCode === null || signalCode === 'SIGTERM') process.exit(exitCode ?? 0);
   process.kill(process.pid, signalCode);
-  // The first process of a container survives its own signal.
+  // PID 1 in a container survives its own signal.
   process.exit(128 + constants.signals[signalCode]);
 }

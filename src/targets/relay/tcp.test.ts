@@ -7,7 +7,7 @@ import { open, type Place, relay } from './tcp.ts';
 const host = '127.0.0.1';
 const placeOf = (server: Server): Place => ({ host, port: (server.address() as AddressInfo).port });
 
-test('bytes that still wait for a slow caller arrive after the server has closed', async () => {
+test('the relay delivers bytes that are queued for a slow caller after the server has closed', async () => {
   await using server = createServer({ allowHalfOpen: true }, (socket) => {
     socket.resume().on('end', () => socket.end('last words'));
   });
@@ -22,7 +22,7 @@ test('bytes that still wait for a slow caller arrive after the server has closed
   expect(await text(client)).toBe('last words');
 });
 
-/** Acts like a full send buffer. */
+/** Simulates a full send buffer. */
 function holdWrites(socket: Socket, until: Promise<unknown>): void {
   const write = socket['_write'].bind(socket);
   socket['_write'] = (...parts) => void until.then(() => write(...parts));

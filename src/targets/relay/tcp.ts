@@ -7,8 +7,8 @@ export interface Place {
 }
 
 /**
- * Listens, and joins each connection with the one that `dial` makes for it. Nothing is read before that is there,
- * and an end in one direction is passed on alone. Rejects when the port is taken.
+ * Listens and pipes each connection to the one that `dial` opens. Nothing is read before that, and
+ * half-closes are forwarded. Rejects when the port is in use.
  */
 export async function relay(
   place: Place,
@@ -39,7 +39,7 @@ function join(one: Socket, other: Socket): void {
     [other, one],
   ] as const) {
     from.on('error', () => from.destroy());
-    // A pipe passes on an orderly end alone. After one, `to` may still have bytes to send.
+    // A pipe forwards only a clean close. After one, `to` may still have bytes to send.
     from.on('close', (hadError) => (hadError ? to.destroy() : to.destroySoon()));
     if (from.destroyed) to.destroy();
     from.pipe(to);

@@ -17,7 +17,7 @@ async function invoke(target: Target, invocation: Invocation, readMode = ''): Pr
   return (await client.invoke(invocation, 600 * SECOND)).type;
 }
 
-describe('error 40001', () => {
+describe('SQLSTATE 40001', () => {
   const EXPIRED = 'Transaction 9f2c1f54 expired or aborted by a conflict';
   const CONFLICT = 'could not serialize access due to concurrent update';
 
@@ -35,20 +35,20 @@ describe('error 40001', () => {
     ['INSERT', WRITE, EXPIRED, undefined, 'info'],
     ['INSERT', APPEND, EXPIRED, undefined, 'fail'],
     ['COMMIT', APPEND, CONFLICT, undefined, 'fail'],
-  ])('of YugabyteDB at %s of %j with "%s" and %s is %s', async (word, op, text, detail, type) => {
+  ])('a YugabyteDB error at %s of %j with message "%s" and detail %s completes as %s', async (word, op, text, detail, type) => {
     failAt(word, text, detail);
     expect(await invoke(makeYugabyteTarget(), op)).toBe(type);
   });
 
-  test('of PostgreSQL and CockroachDB proves a rollback, whatever its message', async () => {
+  test('a PostgreSQL or CockroachDB serialization failure proves a rollback, whatever its message', async () => {
     failAt('COMMIT', EXPIRED);
     expect(await invoke(makePostgresTarget(), APPEND)).toBe('fail');
     expect(await invoke(makeCockroachTarget(), APPEND)).toBe('fail');
   });
 });
 
-describe.each(['sync-wait', 'local'])('error 1213 with reads %s', (readMode) => {
-  /** A node in view 3 whose commit fails. Only a read that waits for the group sees `readViewId`. */
+describe.each(['sync-wait', 'local'])('MariaDB error 1213 in read mode %s', (readMode) => {
+  /** Fakes a node in view 3 whose commit fails. Only a synchronizing read sees `readViewId`. */
   function failCommit(wsrepOn: string, readViewId: () => string | undefined, word = 'COMMIT') {
     const session = { syncWait: '0', hasFailed: false };
     stubDriver(MYSQL_WIRE, (sql) => {
@@ -72,20 +72,20 @@ describe.each(['sync-wait', 'local'])('error 1213 with reads %s', (readMode) => 
     ['is outside the primary component', () => undefined, 'info'],
     ['cannot reach its group', throwError(1205), 'info'],
     ['closes the connection', throwError(-104), 'info'],
-  ])('from a Galera node that %s', async (_, readViewId, type) => {
+  ])('a deadlock at commit is classified by the view of a Galera node that %s', async (_, readViewId, type) => {
     failCommit('1', readViewId);
     expect(await invoke(makeMariadbTarget(), APPEND, readMode)).toBe(type);
     failCommit('1', readViewId, 'INSERT');
     expect(await invoke(makeMariadbTarget(), WRITE, readMode)).toBe(type);
   });
 
-  test('leaves the session in its read mode', async () => {
+  test("the rollback check restores the session's read mode", async () => {
     const session = failCommit('1', () => '3');
     await invoke(makeMariadbTarget(), APPEND, readMode);
     expect(session.syncWait).toBe(readMode === 'local' ? '6' : '7');
   });
 
-  test('is a failure before the commit, and on a single server', async () => {
+  test('a deadlock is a definite failure before the commit, and always on a single server', async () => {
     failCommit('1', () => '5', 'INSERT');
     expect(await invoke(makeMariadbTarget(), APPEND, readMode)).toBe('fail');
     failCommit('0', () => undefined);

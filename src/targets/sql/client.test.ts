@@ -11,7 +11,7 @@ const APPEND: Invocation = { f: 'txn', value: [['append', 1, 1]] };
 const LOGIN = { user: 'gong', database: 'gong', password: '', hasTls: false };
 const WIRES = { postgres: POSTGRES_WIRE, mysql: MYSQL_WIRE };
 
-/** Runs a transaction on a driver that answers some statements with an error. */
+/** Runs a transaction on a fake driver that fails the given statements. */
 async function failingAt(statements: readonly string[], real: Wire, code: string | number) {
   const sent: string[] = [];
   const fields = typeof code === 'string' ? { code, severity: 'ERROR' } : { errno: code };
@@ -42,7 +42,7 @@ test.each([
   ['postgres', '40P01'],
   ['mysql', 1213],
   ['mysql', 9007],
-] as const)('%s: a commit that gets %s failed, and is not repeated', async (wire, code) => {
+] as const)('a %s commit that gets error %s fails and is not retried', async (wire, code) => {
   const expected = { type: 'fail', sent: 'BEGIN INSERT COMMIT ROLLBACK', isClosed: false };
   expect(await failingAt(['COMMIT'], WIRES[wire], code)).toEqual(expected);
 });
@@ -54,7 +54,7 @@ test.each([
   ['mysql', 1105],
   ['mysql', 1180],
   ['mysql', 1205],
-] as const)('%s: %s leaves the outcome unknown only at the commit', async (wire, code) => {
+] as const)('the %s error %s leaves the outcome unknown only at the commit', async (wire, code) => {
   const atCommit = await failingAt(['COMMIT'], WIRES[wire], code);
   expect(atCommit).toEqual({ type: 'info', sent: 'BEGIN INSERT COMMIT', isClosed: true });
   const before = await failingAt(['INSERT'], WIRES[wire], code);
@@ -69,7 +69,7 @@ test('a session whose rollback fails is closed', async () => {
 });
 
 test.each(Object.entries(WIRES))(
-  '%s: a write fails when the login gets no answer',
+  'a %s write fails when the login gets no response',
   async (_, wire) => {
     await using server = await startRudeServer(() => {});
     await using client = connectTo(

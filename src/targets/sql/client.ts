@@ -5,8 +5,8 @@ import { Table } from './table.ts';
 import type { Query, Wire } from './wire.ts';
 
 /**
- * Decides whether an error in response to a commit proves that the commit did not happen. It is called only for
- * errors that prove this in most systems, and it may use the session. A rejection leaves the outcome unknown.
+ * Decides whether an abort error at commit really proves a rollback. It is called only for errors
+ * that do in most systems, and may use the session. If it rejects, the outcome is unknown.
  */
 export type RollbackCheck = (error: unknown, query: Query) => Promise<boolean>;
 
@@ -15,7 +15,7 @@ export interface ClientOptions extends Omit<ConnectionOptions, 'prepare'> {
   readonly prepare?: (query: Query) => Promise<RollbackCheck | undefined>;
 }
 
-/** A client of one server. An operation on a register is one statement, which commits by itself. */
+/** Creates a client of one server. A register operation is a single autocommit statement. */
 export function connectTo(options: ClientOptions, model: string): Client {
   let check: RollbackCheck | undefined;
   const connection = new Connection({
@@ -46,9 +46,9 @@ export function connectTo(options: ClientOptions, model: string): Client {
   };
 }
 
-/** One operation, and how far it got. */
+/** Tracks the progress of one operation, to classify an error as `fail` or `info`. */
 class Attempt {
-  /** The server may still hold its transaction. */
+  /** True while the server may still have the transaction open. */
   isOpen = false;
   /** True from the moment that the commit is sent until a rollback is proven. */
   #mayHaveCommitted = false;
@@ -77,7 +77,7 @@ class Attempt {
     try {
       await query('BEGIN');
       const completion = await this.#operation(new Table(this.#wire, query));
-      // Commit reads, too: a level promises nothing of what an aborted transaction saw.
+      // Commit read-only transactions too: isolation levels guarantee nothing for aborted ones.
       this.#mayHaveCommitted = true;
       await query('COMMIT');
       return completion;

@@ -13,7 +13,7 @@ export interface ConnectionOptions {
 
 type Session = Awaited<ReturnType<LogIn>>;
 
-/** One connection to one server. It connects when it is needed, and never repeats a statement. */
+/** A lazily opened connection to one server. It never retries a statement. */
 export class Connection implements Disposable {
   readonly #options: ConnectionOptions;
   #socket: Socket | undefined;
@@ -24,8 +24,8 @@ export class Connection implements Disposable {
   }
 
   /**
-   * Runs `work` in a session. At the deadline, or after an error that the server did not send, the socket is
-   * destroyed: `work` can send nothing more, and the server rolls back what is open.
+   * Runs `work` in a session. On timeout or an unclassified error the socket is destroyed, so that
+   * `work` can send nothing more and the server rolls back any open transaction.
    */
   async within<T>(deadlineNs: number, work: (query: Query) => Promise<T>): Promise<T> {
     const logIn = await this.#options.wire.loadDriver();
@@ -46,14 +46,14 @@ export class Connection implements Disposable {
     }
   }
 
-  /** Closes the socket without a word. */
+  /** Closes the socket without logging out. */
   drop(): void {
     this.#socket?.destroy();
     this.#socket = undefined;
     this.#session = undefined;
   }
 
-  /** Logs out, so that the server logs no lost connection. It does not wait for the server. */
+  /** Logs out without waiting, so that the server does not log a lost connection. */
   [Symbol.dispose](): void {
     if (this.#socket?.writable === true) this.#session?.logOut();
     this.drop();
@@ -62,7 +62,7 @@ export class Connection implements Disposable {
   async #open(logIn: LogIn): Promise<Session> {
     const { url, portDefault, login, prepare } = this.#options;
     const { hostname, port } = new URL(url);
-    // The driver reports errors to the statement that they hit.
+    // The driver reports socket errors through the affected statement.
     this.#socket = new Socket().setNoDelay(true).on('error', () => {});
     const session = await logIn(this.#socket, {
       ...login,
@@ -74,7 +74,7 @@ export class Connection implements Disposable {
   }
 }
 
-/** An error as the history shows it, with the server's code first. */
+/** Formats an error for the history, starting with the server's error code. */
 export function describeError(wire: Wire, error: unknown): string {
   const cause: unknown = error instanceof AggregateError ? error.errors[0] : error;
   const message = cause instanceof Error ? cause.message : String(cause);

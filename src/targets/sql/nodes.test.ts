@@ -22,13 +22,13 @@ import { Connection } from './connection.ts';
 import { Table } from './table.ts';
 import type { Wire } from './wire.ts';
 
-// Generous: a busy machine is no bug.
+// The timeouts allow for a busy machine.
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
 const WAIT = { timeout: 180_000, interval: 100 };
 const IN_TIME = 60 * SECOND;
 const [n1, n2] = ['n1', 'n2'].map(nodeId) as [NodeId, NodeId];
 
-/** A cluster for the tests of one `describe`. */
+/** Sets up a cluster that the tests of one `describe` block share. */
 function running(target: Target, wire: Wire, nodes: number) {
   let directory = '';
   let cluster: LocalCluster;
@@ -92,7 +92,7 @@ function testOperations(its: Running): void {
     );
   });
 
-  test('a register compares and sets, whatever its key and its values hold', async () => {
+  test('compare-and-set works with keys and values that contain SQL metacharacters', async () => {
     const [key, odd] = ["k'; -- \\ ? $1", "'ä\\?"];
     const steps = [
       [null, 1, true],
@@ -118,7 +118,7 @@ function testOperations(its: Running): void {
       'txn-kv',
       '[["if","a",null],["write","a",1],["read","a",1],["delete","a",null],["read","a",null]]',
     ],
-  ])('a transaction of %s sees its own writes', async (model, text) => {
+  ])('a %s transaction reads its own writes', async (model, text) => {
     const value = JSON.parse(text) as [string, Json, Json][];
     const parts = value.map(([word, key, given]) => [
       word,
@@ -135,7 +135,7 @@ function testOperations(its: Running): void {
     expect(await its.ask(n1, read('b'))).toMatchObject({ value: null });
   });
 
-  test.each(['root', 'postgres'])('the user %s is refused with a usage error', async (user) => {
+  test.each(['root', 'postgres'])('a login as user %s is rejected with a usage error', async (user) => {
     const url = its.cluster().url(n1);
     const target = its.target.configured?.({ [`${its.target.name}.user`]: user }, [url]);
     await expect(target?.probe(url, IN_TIME)).rejects.toMatchObject({ code: 'GONG-E467' });
@@ -148,7 +148,7 @@ function testDrops(its: Running): void {
     ['before', 'COMMIT', 'info', 0, [1]],
     ['during', 'COMMIT', 'info', 3, [1]],
     ['after', 'COMMIT', 'ok', Infinity, [1]],
-  ])('a connection dropped %s the answer to %s gives %s', async (when, word, type, bytes, list) => {
+  ])('a connection that drops %s the response to %s completes as %s', async (when, word, type, bytes, list) => {
     await using proxy = await startRudeServer((socket) => {
       const server = connect(Number(new URL(its.cluster().url(n1)).port), '127.0.0.1');
       let isDue = false;
@@ -168,12 +168,12 @@ function testDrops(its: Running): void {
       value: [['r', key, list]],
     });
     await client.invoke(txn(), IN_TIME);
-    expect(proxy.accepted(), 'the next operation connects again').toBe(2);
+    expect(proxy.accepted(), 'the next operation reconnects').toBe(2);
   });
 }
 
 function testKill(its: Running): void {
-  test('a server that was killed keeps what it acknowledged, and ends on SIGTERM', async () => {
+  test('a killed server retains acknowledged writes and exits gracefully on SIGTERM', async () => {
     const { processes } = its.cluster();
     expect(await its.ask(n1, write('kept', 3))).toMatchObject({ type: 'ok' });
     await processes.kill(n1);
@@ -199,7 +199,7 @@ describe.runIf(await present('postgres'))('PostgreSQL with a standby', () => {
   });
 
   test.each([makeCockroachTarget(), makeYugabyteTarget()])(
-    '$name accepts a server that runs the requested level',
+    'the $name target accepts a server that runs the requested isolation level',
     async (target) => {
       const settings = { [`${target.name}.isolation`]: 'repeatable-read' };
       expect(await readSettings(its, target, settings)).toEqual({});
@@ -228,7 +228,7 @@ describe.runIf(await present('postgres'))('PostgreSQL with a standby', () => {
     });
   });
 
-  test('a standby refuses writes, serves old data behind a cut, and catches up', async () => {
+  test('a standby rejects writes, serves stale data during a partition, and catches up', async () => {
     expect(await its.ask(n2, write('cut', 2))).toMatchObject({ type: 'fail' });
     {
       await using _cut = await its.cluster().links.cut([{ from: n2, to: n1 }]);
@@ -241,7 +241,7 @@ describe.runIf(await present('postgres'))('PostgreSQL with a standby', () => {
     );
   });
 
-  test('pause and kill reach a backend, and no shared memory is left', async () => {
+  test('pause and kill reach PostgreSQL backends, and no shared memory is leaked', async () => {
     using session = its.session(n2);
     const { value } = await session.within(IN_TIME, (query) =>
       query('SELECT pg_backend_pid()::text'),
@@ -260,14 +260,14 @@ describe.runIf(await present('postgres'))('PostgreSQL with a standby', () => {
     await vi.waitFor(() => expect(segments()).not.toMatch(marked), WAIT);
   });
 
-  test('the folder around the data stays private', () => {
+  test('the parent of the data directory keeps its private permissions', () => {
     expect(statSync(its.directory()).mode & 0o777).toBe(0o700);
   });
 
   testKill(its);
 });
 
-describe.runIf(await present('mariadb'))('a single MariaDB', () => {
+describe.runIf(await present('mariadb'))('a single MariaDB server', () => {
   const its = running(makeMariadbTarget(), MYSQL_WIRE, 1);
   testOperations(its);
   testDrops(its);
@@ -284,7 +284,7 @@ describe.runIf(await present('mariadb'))('a single MariaDB', () => {
   testKill(its);
 });
 
-describe.runIf(await present('mariadb'))('two nodes of Galera', () => {
+describe.runIf(await present('mariadb'))('a Galera cluster of two nodes', () => {
   const its = running(makeMariadbTarget(), MYSQL_WIRE, 2);
   let keys = 0;
 
@@ -294,7 +294,7 @@ describe.runIf(await present('mariadb'))('two nodes of Galera', () => {
   ])(
     "with innodb_snapshot_isolation=%s, overwriting another node's update ends as %s",
     async (setting, end) => {
-      // A starved cluster may lose its quorum for a moment: then the steps begin again.
+      // An overloaded cluster may briefly lose quorum, so retry the steps.
       await vi.waitFor(async () => {
         const key = `lost-${keys++}`;
         expect(await its.ask(n1, write(key, 10))).toMatchObject({ type: 'ok' });

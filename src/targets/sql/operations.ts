@@ -6,7 +6,7 @@ import type { Table } from './table.ts';
 
 const REGISTER_MODELS = ['register', 'cas-register'];
 
-/** The words that the parts of a transaction may have, by model. */
+/** The micro-operations that a transaction may contain, by model. */
 const PARTS: ReadonlyMap<string, readonly string[]> = new Map([
   ['txn-kv', ['if', 'read', 'write', 'delete']],
   ['list-append', ['r', 'append']],
@@ -18,10 +18,10 @@ export const MODELS: readonly string[] = [...REGISTER_MODELS, ...PARTS.keys()];
 
 type Part = readonly [word: string, key: string | number, value: Json];
 
-/** The statements of an operation, without BEGIN and COMMIT. */
+/** Runs the statements of an operation, without BEGIN and COMMIT. */
 export type Operation = (table: Table) => Promise<Completion>;
 
-/** @throws UserError (`usage`, GONG-E465) for an operation that SQL targets do not know */
+/** @throws UserError (`usage`, GONG-E465) for an operation that SQL targets do not support */
 export function operationOf(model: string, invocation: Invocation): Operation {
   const operation = REGISTER_MODELS.includes(model)
     ? onRegister(invocation)
@@ -30,9 +30,9 @@ export function operationOf(model: string, invocation: Invocation): Operation {
   throw new UserError({
     kind: 'usage',
     code: 'GONG-E465',
-    what: `a SQL target cannot do ${invocation.f} ${JSON.stringify(invocation.value)} as a ${model}`,
-    why: `it knows the operations of ${MODELS.join(', ')}`,
-    fix: 'choose a workload with one of these models: gong workloads',
+    what: `SQL targets do not support ${invocation.f} ${JSON.stringify(invocation.value)} with the model ${model}`,
+    why: `the supported models are ${MODELS.join(', ')}`,
+    fix: 'choose a workload with one of these models (see gong workloads)',
   });
 }
 
@@ -52,7 +52,7 @@ function onRegister({ f, key = '', value }: Invocation): Operation | undefined {
       : { type: 'ok', value, applied: false };
 }
 
-/** Reads ask for no locks: only the isolation level protects a transaction, and that is what is tested. */
+/** Reads take no explicit locks, so that only the isolation level protects the transaction. */
 function transactionOf(model: string, { f, key: group, value }: Invocation): Operation | undefined {
   if (f !== 'txn' || !Array.isArray(value)) return undefined;
   const parts = value as readonly Part[];

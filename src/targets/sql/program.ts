@@ -3,9 +3,9 @@ import { UserError } from '../../lib/user-error.ts';
 import { type FoundProgram, LAUNCHERS, requireProgram } from '../install/find.ts';
 
 /**
- * The server of a database, which needs the tools that come with it.
+ * Finds a database server and checks that its companion tools can run.
  *
- * @throws UserError (`infrastructure`): GONG-E402 when it is missing, GONG-E468 when its tools cannot run here
+ * @throws UserError (`infrastructure`): GONG-E402 if it is missing, GONG-E468 if they cannot
  */
 export function requireServer(target: string, version: string | undefined): FoundProgram {
   const program = requireProgram(target, version);
@@ -15,7 +15,7 @@ export function requireServer(target: string, version: string | undefined): Foun
     kind: 'infrastructure',
     code: 'GONG-E468',
     what: `the fetched ${target} cannot run on this machine`,
-    why: "its tools need a newer C library than this machine's",
-    fix: 'start a server yourself, and pass --endpoints URL; or run Gong on Debian 12 or newer',
+    why: 'its tools require a newer C library than this machine has',
+    fix: 'start a server yourself and pass --endpoints URL, or run Gong on Debian 12 or newer',
   });
 }

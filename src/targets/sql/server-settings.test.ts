@@ -12,7 +12,7 @@ type Strings = Readonly<Record<string, string>>;
 
 const timeoutNs = 600 * SECOND;
 
-/** Reads the servers at the ports from 1 on, and returns the target's promise for them. */
+/** Reads the settings of fake servers on ports 1, 2, … and returns the target's guarantee. */
 async function readPromise(target: Target, explicitSettings: Strings, nodes = 1) {
   const endpoints = Array.from({ length: nodes }, (_, i) => `sql://127.0.0.1:${i + 1}`);
   const readMode = target.readModes[0] ?? '';
@@ -26,7 +26,7 @@ async function readPromise(target: Target, explicitSettings: Strings, nodes = 1)
   return target.promises({ readMode, settings, nodes, serverSettings });
 }
 
-/** A server on PostgreSQL's protocol that knows only these queries. */
+/** Fakes a PostgreSQL-compatible server that supports only the given queries. */
 function stubPostgres(responses: Strings): void {
   stubDriver(POSTGRES_WIRE, (sql) => {
     if (sql in responses || !/^(SELECT|SHOW)/.test(sql)) return responses[sql];
@@ -69,13 +69,13 @@ describe('MariaDB', () => {
     expect(await readPromise(mariadb, set, 2)).toMatchObject({ isolation: 'snapshot-isolation' });
   });
 
-  test('snapshot isolation is refused on a server that lacks it', async () => {
+  test('snapshot isolation is rejected on a server that does not support it', async () => {
     stubServers({});
     const promise = readPromise(mariadb, { 'mariadb.snapshotIsolation': 'true' });
     await expect(promise).rejects.toMatchObject({ code: 'GONG-E572' });
   });
 
-  test('a single endpoint of a Galera cluster is not held to serializability', async () => {
+  test('a single endpoint of a Galera cluster is not checked for serializability', async () => {
     stubServers({ wsrep_on: '1' });
     expect(await readPromise(mariadb, {})).toMatchObject({ isolation: 'read-committed' });
   });
@@ -83,7 +83,7 @@ describe('MariaDB', () => {
   test.each([
     ['1', { consistency: 'linearizable' }],
     ['0', { consistency: 'weaker', allows: ['stale-read'] }],
-  ])('several servers with wsrep_on=%s promise %j', async (value, promise) => {
+  ])('several MariaDB servers with wsrep_on=%s have the guarantee %j', async (value, promise) => {
     stubServers({ wsrep_on: value }, { wsrep_on: value });
     expect(await readPromise(mariadb, {}, 2)).toMatchObject(promise);
   });
@@ -136,17 +136,17 @@ describe.each([
     'SHOW yb_effective_transaction_isolation_level',
     'repeatable read',
   ],
-])('level read back, case %#', (target, level, sql, replacement) => {
+])('verification of the effective isolation level, case %#', (target, level, sql, replacement) => {
   const settings = { [`${target.name}.isolation`]: level };
   const requested = level.replace('-', ' ');
 
-  test('is refused when the server replaces the level', async () => {
+  test('a run is rejected when the server substitutes another isolation level', async () => {
     stubPostgres({ 'SHOW transaction_isolation': requested, [sql]: replacement });
     const fix: unknown = expect.stringContaining(`--isolation ${replacement.replace(' ', '-')}`);
     await expect(readPromise(target, settings)).rejects.toMatchObject({ code: 'GONG-E570', fix });
   });
 
-  test('is accepted when the server runs the level', async () => {
+  test('a run is accepted when the server uses the requested isolation level', async () => {
     stubPostgres({ [sql]: requested });
     expect(await readPromise(target, settings)).toMatchObject({ consistency: 'linearizable' });
   });

@@ -48,8 +48,8 @@ export function mergeServerSettings(
         kind: 'usage',
         code: 'GONG-E571',
         what: `the servers differ in ${target}.${name}: ${values.join(' and ')}`,
-        why: 'this setting decides how the run is judged, so all sessions need the same value',
-        fix: `configure all servers alike, or choose the value: --set ${target}.${name}=${values[0]}`,
+        why: 'this setting determines how the run is checked, so all sessions need the same value',
+        fix: `configure all servers identically, or choose the value: --set ${target}.${name}=${values[0]}`,
       });
     }),
   );
@@ -78,10 +78,9 @@ export function loginDenied(
   return new UserError({
     kind: 'usage',
     code: 'GONG-E467',
-    what: `${url} refuses Gong's user or database`,
+    what: `${url} denied access for the configured user or database`,
     why,
     fix:
-      `name a user who may create a table: --set ${name}.user=NAME --set ${name}.database=NAME, ` +
-      `with the password in the environment variable ${wire.passwordVariable}`,
+      `pass a user who may create tables: --set ${name}.user=NAME --set ` + `${name}.database=NAME, with the password in the environment variable ` + `${wire.passwordVariable}`,
   });
 }

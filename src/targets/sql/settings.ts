@@ -3,20 +3,20 @@ import { UserError } from '../../lib/user-error.ts';
 import { defineSettings, type SettingsParser } from '../define-settings.ts';
 import type { SqlLevel, Wire } from './wire.ts';
 
-/** The user and the database of a server that Gong starts, and the default for other servers. */
+/** The user and database name on servers that Gong starts, and the default for other servers. */
 export const OWN_NAME = 'gong';
 
-/** What decides which settings a SQL target has. */
+/** The properties of a SQL system that determine its settings. */
 export interface SettingsOwner {
   readonly name: string;
   readonly wire: Wire;
-  /** From the weakest to the strongest, which is the default. */
+  /** The supported isolation levels, from the weakest to the strongest, which is the default. */
   readonly levels: readonly SqlLevel[];
-  /** Its further settings with their values, the default first. */
+  /** Additional settings and their allowed values, with the default first. */
   readonly choices?: Readonly<Record<string, readonly string[]>>;
 }
 
-/** Checked settings, by their names without the target's. */
+/** Validated settings, by name without the target's prefix. */
 export type Tunables = Readonly<Record<string, string>> & {
   readonly isolation: SqlLevel;
   readonly user: string;
@@ -55,7 +55,7 @@ export function sqlSettings({
   });
 }
 
-/** @throws UserError (`usage`, GONG-E466) for settings that a server started by Gong would refuse */
+/** @throws UserError (`usage`, GONG-E466) for login settings that a launched server would reject */
 export function requireOwnLogin(target: string, { user, database, tls }: Tunables): void {
   if (user === OWN_NAME && database === OWN_NAME && tls === 'false') return;
   throw new UserError({

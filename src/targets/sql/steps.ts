@@ -3,15 +3,15 @@ import { once } from 'node:events';
 import { constants } from 'node:os';
 
 export interface StepsOptions extends Pick<SpawnOptions, 'cwd' | 'env' | 'uid' | 'gid'> {
-  /** The signal that makes the programs end in good order. */
+  /** The signal that shuts the programs down gracefully. */
   readonly stopSignal: NodeJS.Signals;
   /** Open files that each program inherits, from descriptor 3 on. */
   readonly descriptors?: readonly number[];
 }
 
 /**
- * Runs the programs of one node in turn: those that set up its data, and then the server. This process ends
- * with the running one after SIGTERM, or when its standard input closes.
+ * Runs a node's programs in sequence: first the initialization steps, then the server. On SIGTERM
+ * or a closed stdin, it stops the running program and exits.
  */
 export class Steps {
   readonly #options: StepsOptions;
@@ -24,7 +24,9 @@ export class Steps {
     process.stdin.on('close', () => this.#stop('SIGKILL')).resume();
   }
 
-  /** Resolves to the exit code; as in a shell, it is 128 plus the number of a signal that ended the program. */
+  /**
+   * Resolves to the exit code, which is 128 plus the signal number if a signal ended the program.
+   */
   async run(command: string, args: readonly string[], input: string = ''): Promise<number> {
     const { descriptors = [], stopSignal: _, ...options } = this.#options;
     const child = spawn(command, args, {
@@ -46,7 +48,7 @@ export class Steps {
     return signalCode === null ? (exitCode ?? 1) : 128 + constants.signals[signalCode];
   }
 
-  /** Ends this process when the program fails. Its own output says why. */
+  /** Runs a program and exits this process if it fails. The program prints its own error. */
   async must(command: string, args: readonly string[], input?: string): Promise<void> {
     const code = await this.run(command, args, input);
     if (code !== 0) process.exit(code);

@@ -57,7 +57,7 @@ export class Table {
   }
 }
 
-/** A text that no client wrote goes into the history as it is, so that the checker sees it. */
+/** Invalid JSON is recorded as a string, so that the checker reports it as never written. */
 function parsed(text: string): Json {
   try {
     return JSON.parse(text) as Json;

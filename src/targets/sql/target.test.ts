@@ -25,7 +25,7 @@ test.each([
   ['mariadb', 3, 'serializable', {}, 'read-committed', 'linearizable'],
   ['tidb', 3, 'repeatable-read', {}, 'snapshot-isolation', 'linearizable'],
 ] as const)(
-  '%s with %i nodes at %s and %j promises %s',
+  '%s with %i nodes at level %s and settings %j guarantees %s',
   (name, nodes, level, more, isolation, consistency) => {
     const target = TARGETS[name];
     const settings = target.resolveSettings({ [`${name}.isolation`]: level, ...more });
@@ -64,7 +64,7 @@ test.each([
   },
 );
 
-test('synchronous Patroni excuses a stale comparison only for registers, and only after a pause', () => {
+test('synchronous Patroni allows a stale comparison only for registers, and only after a pause', () => {
   const settings = TARGETS.patroni.resolveSettings({ 'patroni.replication': 'sync' });
   const find = (model: string) =>
     TARGETS.patroni
@@ -78,7 +78,7 @@ test.each([
   ['read-committed', 'txn-kv', ['other']],
   ['serializable', 'txn-kv', undefined],
   ['read-committed', 'list-append', undefined],
-])('%s with the model %s excuses %j', (level, model, allows) => {
+])('PostgreSQL at %s with the model %s allows the anomalies %j', (level, model, allows) => {
   const settings = TARGETS.postgres.resolveSettings({ 'postgres.isolation': level });
   const { weaknesses } = TARGETS.postgres.promises({ readMode: 'default', settings, model });
   expect(weaknesses?.[0]?.allows).toEqual(allows);
@@ -88,7 +88,7 @@ test.each([
   ['postgres.password', 'secret'],
   ['postgres.user', 'me:secret'],
   ['postgres.isolation', 'secret'],
-])('%s=%s is refused, and the error does not repeat the value', (name, value) => {
+])('the setting %s=%s is rejected without repeating its value in the error', (name, value) => {
   const discreet: unknown = expect.not.stringContaining('secret');
   const error = { code: 'GONG-E466', message: discreet, why: discreet, fix: discreet };
   expect(() => TARGETS.postgres.resolveSettings({ [name]: value })).toThrow(
@@ -96,7 +96,7 @@ test.each([
   );
 });
 
-test('a missing password is a usage error as soon as the server asks for it', async () => {
+test('a missing password is a usage error as soon as the server requests one', async () => {
   vi.stubEnv('PGPASSWORD', '');
   onTestFinished(() => void vi.unstubAllEnvs());
   // AuthenticationCleartextPassword.
@@ -106,7 +106,7 @@ test('a missing password is a usage error as soon as the server asks for it', as
 });
 
 test.each(['/app', '?password=secret'])(
-  'an endpoint that ends with %s is refused, and not repeated',
+  'an endpoint that ends with %s is rejected without repeating that part in the error',
   (end) => {
     expect(() => TARGETS.postgres.configured?.({}, [`postgres://127.0.0.1:5432${end}`])).toThrow(
       /^the endpoint 127.0.0.1:5432 has a path or a query$/,
@@ -114,7 +114,7 @@ test.each(['/app', '?password=secret'])(
   },
 );
 
-test('a run on Galera says that its default level is judged weakly', () => {
-  expect(TARGETS.mariadb.remarks?.({}, 3)[0]).toContain('judged as read-committed');
+test('a Galera run warns that its default isolation level is checked as read committed', () => {
+  expect(TARGETS.mariadb.remarks?.({}, 3)[0]).toContain('as read-committed');
   expect(TARGETS.mariadb.remarks?.({}, 1)).toEqual([]);
 });

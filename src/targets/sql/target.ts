@@ -27,16 +27,16 @@ import type { Query } from './wire.ts';
 
 type Launch = (request: LaunchRequest, tunables: Tunables) => LaunchSpec;
 
-/** What a system documents for its settings. */
+/** The guarantee that a system's documentation gives for its settings. */
 export interface Documented {
   readonly isolation: IsolationLevel;
-  /** Why even single statements need not be linearizable; absent when they must be. */
+  /** Set if even single statements need not be linearizable, with the reason. */
   readonly weaker?: { readonly note: string; readonly allows: readonly AnomalyKind[] } | undefined;
-  /** Anomalies that the system admits beyond that, also in transactions. */
+  /** Further documented anomalies, which also apply to transactions. */
   readonly weaknesses?: readonly Weakness[];
 }
 
-/** The facts of a run that decide a system's promise, beside its settings. */
+/** The properties of a run, besides its settings, that determine a system's guarantee. */
 export interface Deployment {
   readonly nodes: number;
   readonly readMode: string;
@@ -56,7 +56,7 @@ export const AFTER_LOST_COMMITS: readonly AnomalyKind[] = [
 /** The faults that can crash a server or its machine. */
 export const CRASH_FAULTS: readonly string[] = ['kill', 'power', 'memory', 'exec'];
 
-/** What sets one SQL database apart from the others. */
+/** The definition of one SQL database system. */
 export interface SqlSystem extends SettingsOwner {
   readonly portDefault: number;
   readonly readModes?: readonly string[];
@@ -84,14 +84,14 @@ export interface SqlSystem extends SettingsOwner {
   ): Promise<ServerSettings>;
   /** See `Target.answersAlone`. */
   answersAlone?(tunables: Tunables): boolean;
-  /** For a primary with standbys, which dial it. */
+  /** Defined for a system whose standbys connect to one primary. */
   readonly isStandby?: (query: Query) => Promise<boolean>;
-  /** For a system that replaces its primary. Only the primary serves clients. */
+  /** Defined for a system with failover, where only the primary serves clients. */
   readonly failover?: {
     status(query: Query): Promise<NodeStatus>;
     timeoutNs(tunables: Tunables): number;
   };
-  /** Absent: it is reached by `--endpoints` only. */
+  /** Undefined for a system that can be tested only through `--endpoints`. */
   readonly launch?: Launch;
   readonly launchInContainer?: Launch;
   readonly fatalPatterns?: readonly RegExp[];
@@ -102,7 +102,7 @@ export interface SqlSystem extends SettingsOwner {
   ): readonly string[];
 }
 
-/** The target for a SQL database. `configured` makes it again with the settings of a run. */
+/** Creates the target for a SQL database. `configured` recreates it with a run's settings. */
 export function sqlTarget(
   system: SqlSystem,
   settings: Readonly<Record<string, string>> = {},
@@ -193,11 +193,11 @@ function promiseOf(system: SqlSystem, context: PromiseContext): ConsistencyPromi
   const documented = system.documented(sqlSettings(system).parse(settings), deployment);
   const { isolation, weaker } = documented;
   const weaknesses = [...(documented.weaknesses ?? [])];
-  // This model is judged by linearizability, which has no names for the anomalies of a weak level.
+  // This model is checked for linearizability, which does not classify isolation anomalies.
   if (model === 'txn-kv' && isolation !== 'serializable') {
     weaknesses.push({
       allows: ['other'],
-      note: `${isolation} allows results that no serial order has`,
+      note: `${isolation} allows results that match no serial order`,
     });
   }
   const common = { models: MODELS, isolation, ...(weaknesses.length > 0 && { weaknesses }) };
@@ -206,7 +206,7 @@ function promiseOf(system: SqlSystem, context: PromiseContext): ConsistencyPromi
     : { consistency: 'weaker', ...weaker, ...common };
 }
 
-/** A node serves when it has the table. The first probe of a node that takes writes creates it. */
+/** A node serves once it has the table, which the first probe of a writable node creates. */
 async function statusOf(
   { wire, isStandby, failover }: SqlSystem,
   query: Query,
@@ -222,7 +222,7 @@ async function statusOf(
   return { role: (await isStandby(query)) ? 'follower' : 'leader', term: 0 };
 }
 
-/** A password in a query would be stored with the run, and `sslmode` would be ignored. */
+/** Rejects a path or query: a password would be saved with the run, and `sslmode` ignored. */
 function requireAddressOnly({ name, wire }: SqlSystem, url: string): void {
   const { host, pathname, search } = new URL(url);
   if (pathname.length <= 1 && search === '') return;
@@ -230,7 +230,7 @@ function requireAddressOnly({ name, wire }: SqlSystem, url: string): void {
     kind: 'usage',
     code: 'GONG-E484',
     what: `the endpoint ${host} has a path or a query`,
-    why: 'Gong would ignore them, and store them in the run directory',
-    fix: `name host and port only; use --set ${name}.database=NAME, --set ${name}.tls=true and ${wire.passwordVariable}`,
+    why: 'Gong would ignore the path and query, but save them in the run directory',
+    fix: `pass only host and port; use --set ${name}.database=NAME, --set ${name}.tls=true and ` + `${wire.passwordVariable}`,
   });
 }

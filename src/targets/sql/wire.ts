@@ -5,7 +5,7 @@ export const TABLE = 'gong_kv';
 
 export type SqlLevel = 'read-uncommitted' | 'read-committed' | 'repeatable-read' | 'serializable';
 
-/** A level as SQL spells it. */
+/** Returns a level's SQL name, such as `READ COMMITTED`. */
 export function spelled(level: SqlLevel): string {
   return level.replace('-', ' ').toUpperCase();
 }
@@ -20,11 +20,11 @@ export interface Login {
 export interface QueryResult {
   /** The first column of the first row; undefined without a row. */
   readonly value: string | undefined;
-  /** How many rows a change matched. */
+  /** The number of rows that a modifying statement matched. */
   readonly matched: number;
 }
 
-/** Sends one statement, once. Rejects with the driver's error. */
+/** Sends one statement without retrying. Rejects with the driver's error. */
 export type Query = (sql: string, parameters?: readonly string[]) => Promise<QueryResult>;
 
 /** Logs in over a socket that is not connected yet. The caller owns the socket, and closes it. */
@@ -34,8 +34,8 @@ export type LogIn = (
 ) => Promise<{ readonly query: Query; readonly logOut: () => void }>;
 
 /**
- * The meaning of an error that the server sent. After all but `other` the statement had no effect, unless the
- * session's `RollbackCheck` doubts it.
+ * The category of a server error. All except `other` prove that the statement had no effect, unless
+ * the session's `RollbackCheck` disagrees.
  */
 export type ErrorKind = 'aborted' | 'duplicate' | 'no-table' | 'denied' | 'other';
 
@@ -44,11 +44,11 @@ export interface Wire {
   /** The environment variable that holds the password. */
   readonly passwordVariable: string;
   readonly createTable: string;
-  /** Inserts a key and a text, or replaces the text. */
+  /** A statement that inserts a key and value, or replaces the value. */
   readonly upsert: string;
-  /** Inserts a key and a text, or appends the text. */
+  /** A statement that inserts a key and value, or appends to the value. */
   readonly append: string;
   loadDriver(): Promise<LogIn>;
-  /** Undefined for an error that is no answer of the server. */
+  /** Classifies a server error. Returns undefined for other errors, such as socket errors. */
   errorOf(error: unknown): { readonly code: string; readonly kind: ErrorKind } | undefined;
 }

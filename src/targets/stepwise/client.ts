@@ -6,7 +6,7 @@ import { type Attempted, completionAs } from '../../raft/client/session-client.t
 
 /** A step throws this to end its operation without a result. */
 export class StepError extends Error {
-  /** `fail`: the operation certainly changed nothing. `info`: it may have. */
+  /** `fail` if the operation certainly had no effect, `info` if it may have had one. */
   readonly outcome: 'fail' | 'info';
 
   constructor(outcome: 'fail' | 'info', message: string) {
@@ -15,30 +15,30 @@ export class StepError extends Error {
   }
 }
 
-/** The result of an operation that happened. */
+/** Returns the result of an operation that was applied. */
 export function done(value: string | number | null = null): Attempted {
   return { type: 'ok', value, applied: true, served: {} };
 }
 
-/** The result of an operation that saw that its condition did not hold. */
+/** The result of an operation whose condition did not hold. */
 export const NOT_APPLIED: Attempted = { type: 'ok', value: null, applied: false, served: {} };
 
 export interface StepwiseParts {
   readonly target: string;
   readonly model: string;
-  /** The models that the target serves. */
+  /** The models that the target supports. */
   readonly models: readonly string[];
-  /** Closed with the client. */
+  /** The client closes this connection when it is disposed. */
   readonly connection: AsyncDisposable;
   /**
-   * Does one operation; undefined when the store has no such operation.
+   * Performs one operation, or returns undefined if the store does not support it.
    *
-   * @param endMs - the deadline of all its steps, on the clock of `performance.now()`
+   * @param endMs - the `performance.now()` deadline for all of its steps
    */
   readonly perform: (call: Call, endMs: number) => Promise<Attempted> | undefined;
 }
 
-/** A client whose operations take several requests, of which at most one changes what others see. */
+/** Creates a client whose operations take several requests, at most one with a visible effect. */
 export function stepwiseClient(parts: StepwiseParts): Client {
   const { target, model, models, connection, perform } = parts;
   return {
@@ -49,9 +49,9 @@ export function stepwiseClient(parts: StepwiseParts): Client {
         throw new UserError({
           kind: 'usage',
           code: 'GONG-E430',
-          what: `the ${target} target cannot ${invocation.f} as a ${model}`,
-          why: `it knows the operations of ${models.join(', ')}`,
-          fix: 'choose a workload that it serves: gong workloads',
+          what: `the ${target} target does not support ${invocation.f} with the model ${model}`,
+          why: `the supported models are ${models.join(', ')}`,
+          fix: 'choose a workload with one of these models (see gong workloads)',
         });
       }
       try {
@@ -65,7 +65,7 @@ export function stepwiseClient(parts: StepwiseParts): Client {
   };
 }
 
-/** The text of whatever a socket or a driver threw. */
+/** Returns an error's message, or its name if the message is empty. */
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message || error.name : String(error);
 }

@@ -3,33 +3,33 @@ import { assert } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import type { Place } from '../relay/tcp.ts';
 
-/** How one request ended. */
+/** The result of one request. */
 export type Exchange<Reply> =
   | { readonly type: 'reply'; readonly reply: Reply }
-  /** Not a byte of it left this process, and none will. */
+  /** No byte of the request was sent, and none will be. */
   | { readonly type: 'never-sent'; readonly error: string }
-  /** It was handed to the socket; what became of it is not known. */
+  /** The request was written to the socket, and its outcome is unknown. */
   | { readonly type: 'maybe-sent'; readonly error: string };
 
-/** One message of a server. */
+/** One parsed server message. */
 export interface Frame<Reply> {
   readonly reply: Reply;
-  /** How many bytes it took. */
+  /** The message's length. */
   readonly bytes: number;
 }
 
-/** What a connection must know of a wire protocol. None of its functions may throw. */
+/** Describes a wire protocol to a connection. None of its functions may throw. */
 export interface Protocol<Reply> {
-  /** For error messages: `Redis`. */
+  /** The protocol's name in error messages, such as `Redis`. */
   readonly name: string;
-  /** The port of a URL that names none. */
+  /** The port to use for a URL without one. */
   readonly portDefault: number;
-  /** Reads one message from the start of what has arrived. Undefined while more has to come. */
+  /** Parses one message from the start of the buffer. Returns undefined while it is incomplete. */
   read(from: Buffer): Frame<Reply> | 'malformed' | undefined;
-  /** An exchange that opens every new socket. If it fails, the request behind it was never sent. */
+  /** An exchange that starts every connection. If it fails, the pending request was never sent. */
   readonly handshake?: {
     request(): string | Uint8Array;
-    /** Why the socket cannot be used; undefined when the server accepted. */
+    /** Returns the reason if the server rejected the handshake, and otherwise undefined. */
     refusal(reply: Reply): string | undefined;
   };
 }
@@ -42,8 +42,8 @@ interface Asked<Reply> {
 }
 
 /**
- * One socket to one server, opened when it is needed and given up after anything but a whole answer. One
- * request at a time, sent once: clients from npm repeat requests after a lost connection.
+ * A lazily opened socket to one server, discarded after anything but a complete response. It sends
+ * one request at a time and never retries, unlike npm clients after a lost connection.
  */
 export class FramedConnection<Reply> implements AsyncDisposable {
   readonly #place: Place;
@@ -52,7 +52,7 @@ export class FramedConnection<Reply> implements AsyncDisposable {
   #received: Buffer = Buffer.alloc(0);
   #asked: Asked<Reply> | undefined;
 
-  /** @param url - only its host and port count */
+  /** @param url - only the host and port are used */
   constructor(url: string, protocol: Protocol<Reply>) {
     const { hostname, port } = new URL(url);
     const host = hostname.replace(/^\[|\]$/g, '');
@@ -60,7 +60,7 @@ export class FramedConnection<Reply> implements AsyncDisposable {
     this.#protocol = protocol;
   }
 
-  /** Never rejects. @param deadlineNs - from now; connecting and the handshake count */
+  /** Never rejects. @param deadlineNs - the timeout from now, including connection and handshake */
   send(request: string | Uint8Array, deadlineNs: number): Promise<Exchange<Reply>> {
     assert(this.#asked === undefined, 'a connection has one request at a time');
     const { promise, resolve } = Promise.withResolvers<Exchange<Reply>>();
@@ -71,10 +71,10 @@ export class FramedConnection<Reply> implements AsyncDisposable {
     return promise;
   }
 
-  /** A request that is under way ends as it stands. */
+  /** Closes the socket, which ends any pending request. */
   async [Symbol.asyncDispose](): Promise<void> {
     const socket = this.#socket;
-    this.#lose('the connection was given up');
+    this.#lose('the client closed the connection');
     if (socket === undefined || socket.closed) return;
     await new Promise<void>((resolve) => void socket.once('close', () => resolve()));
   }
@@ -82,7 +82,7 @@ export class FramedConnection<Reply> implements AsyncDisposable {
   #open(): Socket {
     const socket = connect({ ...this.#place, noDelay: true });
     this.#received = Buffer.alloc(0);
-    // What a socket says after it was given up belongs to nobody.
+    // Ignore events from a socket that has been discarded.
     const whileCurrent =
       <T>(act: (value: T) => void) =>
       (value: T): void => {
@@ -101,7 +101,7 @@ export class FramedConnection<Reply> implements AsyncDisposable {
     );
     socket.on(
       'close',
-      whileCurrent(() => this.#lose('the other side closed the connection')),
+      whileCurrent(() => this.#lose('the server closed the connection')),
     );
     return socket;
   }
@@ -114,20 +114,20 @@ export class FramedConnection<Reply> implements AsyncDisposable {
 
   #write(): void {
     if (this.#asked === undefined) return;
-    // From here on everything is "maybe".
+    // From here on, any failure leaves the outcome unknown.
     this.#asked.isSent = true;
     this.#socket?.write(this.#asked.request);
   }
 
   #take(chunk: Buffer): void {
-    if (this.#asked === undefined) return this.#lose('an answer that nobody asked for');
+    if (this.#asked === undefined) return this.#lose('unsolicited response');
     this.#received = Buffer.concat([this.#received, chunk]);
     const frame = this.#protocol.read(this.#received);
     if (frame === undefined) return;
-    if (frame === 'malformed') return this.#lose(`an answer that is not of ${this.#protocol.name}`);
+    if (frame === 'malformed') return this.#lose(`invalid ${this.#protocol.name} response`);
     const isAll = frame.bytes === this.#received.length;
     this.#received = Buffer.alloc(0);
-    if (!isAll) return this.#lose('two answers to one request');
+    if (!isAll) return this.#lose('second response to one request');
     if (this.#asked.isSent) return this.#end({ type: 'reply', reply: frame.reply });
     const refusal = this.#protocol.handshake?.refusal(frame.reply);
     if (refusal === undefined) this.#write();

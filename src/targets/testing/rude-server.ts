@@ -3,17 +3,16 @@ import net from 'node:net';
 
 export interface RudeServer extends AsyncDisposable {
   readonly url: string;
-  /** What arrived, chunk by chunk: one per request, as requests here are small. */
+  /** The chunks received. Requests in tests are small, so each is one chunk. */
   readonly seen: readonly string[];
-  /** Connections so far. */
+  /** Returns the number of connections accepted so far. */
   readonly accepted: () => number;
   /** Resolves when no connection is open. */
   readonly idle: () => Promise<void>;
 }
 
 /**
- * A server that treats each connection as `handle` says, down to the bytes: for what happens to clients
- * when somebody drops theirs.
+ * Starts a TCP server that gives `handle` full control of each socket, to test connection faults.
  */
 export async function startRudeServer(handle: (socket: net.Socket) => void): Promise<RudeServer> {
   const seen: string[] = [];
@@ -52,12 +51,12 @@ export async function startRudeServer(handle: (socket: net.Socket) => void): Pro
   };
 }
 
-/** An answer with its length, complete. */
+/** Formats a complete HTTP response with a Content-Length. */
 export function answerText(status: number, body: string, headers: string = ''): string {
   return `HTTP/1.1 ${status} X\r\n${headers}content-length: ${Buffer.byteLength(body)}\r\n\r\n${body}`;
 }
 
-/** Gives each request its answer in turn, of all connections; after the last one it drops them. */
+/** Starts a server that gives each request the next scripted response, then drops connections. */
 export function startAnswering(
   answers: readonly (string | ((socket: net.Socket) => void))[],
 ): Promise<RudeServer> {

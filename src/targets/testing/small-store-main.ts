@@ -1,4 +1,4 @@
-// The small store as a program: node small-store-main.ts PORT ['{"loseEvery":50}']
+// Runs the small store. Usage: `node small-store-main.ts PORT ['{"loseEvery":50}']`.
 import { startSmallStore } from './small-store.ts';
 
 const [port = '0', planted = '{}'] = process.argv.slice(2);

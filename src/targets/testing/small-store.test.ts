@@ -10,7 +10,7 @@ async function put(url: string, key: string, body: string): Promise<number> {
   return (await fetch(`${url}/kv/${key}`, { method: 'PUT', body })).status;
 }
 
-test('it keeps what it acknowledged, compares before it sets, and counts what it was asked', async () => {
+test('the small store retains writes, implements compare-and-set and counts requests', async () => {
   await using store = await startSmallStore();
   expect((await fetch(`${store.url}/kv/a`)).status).toBe(404);
   expect(await put(store.url, 'a', '1')).toBe(204);
@@ -24,7 +24,7 @@ test('it keeps what it acknowledged, compares before it sets, and counts what it
   expect(store.counts()).toEqual({ reads: 2, writes: 1, cas: 2 });
 });
 
-test('as a program it takes what is planted, and loses every second write that it acknowledges', async () => {
+test('the small store program loses every second write when started with loseEvery 2', async () => {
   const child = spawn(process.execPath, [PROGRAM, '0', '{"loseEvery":2}'], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });

@@ -1,23 +1,25 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 
-/** What is planted in a small store: nothing, unless asked. */
+/** The bugs to plant in a small store. By default there are none. */
 export interface PlantedFaults {
-  /** Every so many writes one is acknowledged and forgotten. */
+  /** Every nth write is acknowledged but lost. */
   readonly loseEvery?: number;
-  /** Every `everyMs` it answers nobody for `forMs`; what came meanwhile is done then, in order. */
+  /**
+   * Every `everyMs`, the store stalls for `forMs`, and then handles the queued requests in order.
+   */
   readonly stall?: { readonly everyMs: number; readonly forMs: number };
-  /** How long each operation takes, in milliseconds: then clients, not the machine, limit the rate. */
+  /** The duration of each operation, so that the clients and not the machine limit the rate. */
   readonly serviceMs?: number;
-  /** Answers everything with this text and status 200. */
+  /** The store responds to every request with this text and status 200. */
   readonly garbage?: string;
-  /** Takes requests and answers none. */
+  /** The store accepts requests and never responds. */
   readonly hang?: boolean;
-  /** Ends its process, in the middle of an answer, after so many operations. */
+  /** The process exits in the middle of a response after this many operations. */
   readonly dieAfter?: number;
 }
 
-/** What it was asked for, by itself: to be compared with what a history says. */
+/** The store's own request counts, for comparison with a history. */
 export interface StoreCounts {
   readonly reads: number;
   readonly writes: number;
@@ -30,8 +32,8 @@ export interface SmallStore extends AsyncDisposable {
 }
 
 /**
- * A key-value store over plain HTTP, one process and all in memory, so linearizable unless something
- * is planted. Somebody else's store, as far as Gong is concerned:
+ * Starts an in-memory HTTP key-value store that stands in for a user's system. It is linearizable
+ * unless a bug is planted.
  *
  * - `GET /kv/KEY`: 200 with the value as text, or 404
  * - `PUT /kv/KEY`: stores the body, 204
@@ -126,7 +128,7 @@ class Store {
     const { stall } = this.#planted;
     if (stall === undefined) return 0;
     const phaseMs = (performance.now() - this.#beganMs) % stall.everyMs;
-    // The first stretch of each period is undisturbed, so that a run can begin.
+    // The stall is at the end of each period, so that a run can start.
     return phaseMs < stall.everyMs - stall.forMs ? 0 : stall.everyMs - phaseMs;
   }
 }

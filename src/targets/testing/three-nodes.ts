@@ -16,10 +16,10 @@ export function eventually<T>(check: () => Promise<T>): Promise<T> {
   return vi.waitFor(check, { timeout: 110_000, interval: 250 });
 }
 
-/** Does one operation on a key, through a new client. */
+/** Performs one operation on a key through a new client. */
 export type Operate = (node: NodeId, f: string, value?: Json) => Promise<Completion>;
 
-/** Three real nodes of a target that has a leader. */
+/** A test cluster of three real nodes of a target that has a leader. */
 export class ThreeNodes implements AsyncDisposable {
   readonly #target: Target & LaunchableTarget;
   readonly #closing = new AsyncDisposableStack();
@@ -41,7 +41,7 @@ export class ThreeNodes implements AsyncDisposable {
     this.#started = this.#closing.use(await launchLocalCluster({ ...options, ...places }));
   }
 
-  /** Waits until these nodes are in the term of a leader among them. */
+  /** Waits until the given nodes agree on the term of a leader among them. */
   settled(
     nodes: readonly NodeId[] = this.#cluster.nodes,
   ): Promise<{ leader: NodeId; follower: NodeId; followers: NodeId[]; term: number }> {
@@ -49,15 +49,15 @@ export class ThreeNodes implements AsyncDisposable {
       const probes = nodes.map((node) => this.#target.probe(this.#cluster.url(node), 2 * SECOND));
       const all = (await Promise.all(probes)).map((one) => (one && 'role' in one ? one : {}));
       const at = all.findIndex(({ role }) => role === 'leader');
-      const term = defined(all[at]?.term, 'a node leads');
+      const term = defined(all[at]?.term, 'a node is the leader');
       expect(all.map((one) => one.term)).toEqual(nodes.map(() => term));
       const followers = nodes.toSpliced(at, 1);
-      const follower = defined(followers[0], 'a node follows');
-      return { leader: defined(nodes[at], 'found above'), follower, followers, term };
+      const follower = defined(followers[0], 'a node is a follower');
+      return { leader: defined(nodes[at], 'the leader is one of the nodes'), follower, followers, term };
     });
   }
 
-  /** A new key, with characters that have a meaning in paths and subjects. */
+  /** Returns a new key with characters that are special in paths and NATS subjects. */
   newKey(): string {
     return `../a b.*>ä${this.#keys++}`;
   }
@@ -71,8 +71,8 @@ export class ThreeNodes implements AsyncDisposable {
   }
 
   /**
-   * Runs steps on a new key. On a busy machine a leader may be lost at any time, so the steps start again
-   * when an operation has no result. A wrong result fails at once.
+   * Runs steps on a new key. A busy machine can lose its leader at any time, so the steps restart
+   * if an operation is not ok. A wrong result fails the test immediately.
    */
   async onNewKey(
     { model, readMode }: { readonly model: string; readonly readMode: string },
@@ -86,7 +86,7 @@ export class ThreeNodes implements AsyncDisposable {
       await this.settled();
       try {
         return await steps(async (f, value) => {
-          const completion = await operate(defined(nodes[turn++ % 3], 'of three'), f, value);
+          const completion = await operate(defined(nodes[turn++ % 3], 'the cluster has three nodes'), f, value);
           ended.push(completion);
           expect(completion).toMatchObject({ type: 'ok' });
           return completion;
@@ -101,7 +101,7 @@ export class ThreeNodes implements AsyncDisposable {
     const { nodes, links } = this.#cluster;
     const all = nodes.flatMap((from) => nodes.map((to) => ({ from, to })));
     const its = all.filter(({ from, to }) => (from === node) !== (to === node));
-    return defined(links, 'links go through proxies').cut(its);
+    return defined(links, 'the cluster has link proxies').cut(its);
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -10,7 +10,7 @@ type Answer = (socket: Socket) => void;
 
 const target = makeZooKeeperTarget();
 const IN_TIME = 60 * SECOND;
-/** Of a node with the version 7. */
+/** The Stat record of a znode with version 7. */
 const STAT = [0n, 0n, 0n, 0n, 7, 0, 0, 0n, 0, 0, 0n];
 const WRITTEN = packetOf([1, 0n, 0, ...STAT]);
 
@@ -35,14 +35,14 @@ async function clientOf(answers: readonly Answer[], readMode: string = 'sync') {
 }
 
 test.each<[string, string, Answer]>([
-  ['info', 'a drop before the answer', drop],
-  ['info', 'a drop during the answer', (socket) => socket.end(WRITTEN.subarray(0, 30))],
-  ['info', 'an answer without its body', send(1, 0n, 0)],
-  ['info', 'an answer to another request', send(9, 0n, 0, ...STAT)],
+  ['info', 'a disconnect before the response', drop],
+  ['info', 'a disconnect during the response', (socket) => socket.end(WRITTEN.subarray(0, 30))],
+  ['info', 'a response without a body', send(1, 0n, 0)],
+  ['info', 'a response to another request', send(9, 0n, 0, ...STAT)],
   ['info', 'SessionExpired', send(1, 0n, -112)],
-  ['info', 'an unknown code', send(1, 0n, -999)],
+  ['info', 'an unknown error code', send(1, 0n, -999)],
   ['fail', 'NoAuth', send(1, 0n, -102)],
-])('a write is %s after %s, and is sent once', async (type, _, answer) => {
+])('a ZooKeeper write completes as %s after %s, and is not retried', async (type, _, answer) => {
   const { server, invoke } = await clientOf([SESSION, answer]);
   expect(await invoke('write', 5)).toMatchObject({ type });
   expect([server.seen.length, server.accepted()]).toEqual([2, 1]);
@@ -62,7 +62,7 @@ test.each<[string, Answer, number]>([
   },
 );
 
-test('a drop after the answer keeps the result, and the next write gets a new session', async () => {
+test('a disconnect after the response does not change the result, and a new session is opened', async () => {
   const last: Answer = (socket) => socket.end(WRITTEN);
   const { server, invoke } = await clientOf([SESSION, last, SESSION, last]);
   expect(await invoke('write', 5)).toEqual({ type: 'ok', value: 5 });
@@ -75,14 +75,14 @@ test.each<[string, number[], Answer[]]>([
   ['local', [4], []],
   ['sync', [9, 4], [send(1, 0n, 0, '/')]],
   ['quorum', [14, 4], [CHECKED]],
-])('a read in the mode %s sends the operation codes %j', async (mode, codes, barrier) => {
+])('a ZooKeeper read in mode %s sends the operation codes %j', async (mode, codes, barrier) => {
   const data = send(codes.length, 0n, 0, '3', ...STAT);
   const { server, invoke } = await clientOf([SESSION, ...barrier, data], mode);
   expect(await invoke('read')).toEqual({ type: 'ok', value: 3 });
   expect(server.seen.slice(1).map((packet) => packet.codePointAt(11))).toEqual(codes);
 });
 
-test('compare-and-set names the version that it read, and fails on BadVersion', async () => {
+test('compare-and-set sends the version that it read, and fails on BadVersion', async () => {
   const { server, invoke } = await clientOf([
     SESSION,
     CHECKED,
@@ -99,14 +99,14 @@ test.each([
     { role: 'follower', term: 11, version: '3.9.3' },
   ],
   ['not currently serving requests\n', { failure: 'not currently serving requests' }],
-])('the probe reads %j', async (text, status) => {
+])('the ZooKeeper probe parses the srvr output %j', async (text, status) => {
   await using server = await startAnswering([(socket) => socket.end(text)]);
   expect(await target.probe(server.url, IN_TIME)).toEqual(status);
 });
 
-test('settings are checked', () => {
+test('zookeeper.tickTime resolves to milliseconds, and invalid settings are rejected', () => {
   const name = 'zookeeper.tickTime';
   expect(target.resolveSettings({ [name]: '2s' })).toEqual({ [name]: '2000ms' });
-  expect(() => target.resolveSettings({ [name]: '2s\nx=1' })).toThrow('not a value');
-  expect(() => target.resolveSettings({ tick: '2s' })).toThrow('not a setting');
+  expect(() => target.resolveSettings({ [name]: '2s\nx=1' })).toThrow('invalid value');
+  expect(() => target.resolveSettings({ tick: '2s' })).toThrow('unknown setting');
 });

@@ -12,14 +12,13 @@ import { pathOf } from './tree.ts';
 
 export const MODELS: readonly string[] = ['register', 'cas-register', 'queue', 'lease-lock'];
 
-/** By read mode, the default first. */
+/** The barrier request of each read mode, with the default mode first. */
 export const BARRIERS: ReadonlyMap<string, Barrier> = new Map([
   ['sync', SYNC],
   ['local', undefined],
   ['quorum', EMPTY_WRITE],
 ]);
 
-/** A client of one server. */
 export function connectTo(url: string, { readMode, model }: ConnectOptions): Client {
   const session = new Session(url);
   return stepwiseClient({

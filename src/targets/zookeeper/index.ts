@@ -10,7 +10,7 @@ import { INIT_LIMIT, resolveSettings, SYNC_LIMIT, tickTimeMs } from './settings.
 
 const KEEPER = fileURLToPath(new URL('./keeper.ts', import.meta.url));
 
-/** ZooKeeper, spoken to through its own wire protocol. */
+/** Creates the ZooKeeper target, which uses the native wire protocol. */
 export function makeZooKeeperTarget(): Target & LaunchableTarget {
   return {
     name: 'zookeeper',
@@ -19,7 +19,7 @@ export function makeZooKeeperTarget(): Target & LaunchableTarget {
     hasLeader: true,
     nodesDefault: () => 3,
     versions: debianVersions('zookeeper'),
-    // Not "Severe unrecoverable error": a follower may log that when it loses its leader, and then recovers.
+    // "Severe unrecoverable error" is excluded: a follower may log it on leader loss and recover.
     fatalPatterns: [
       /Unable to load database on disk/,
       /java\.lang\.(OutOfMemoryError|AssertionError)/,
@@ -32,7 +32,7 @@ export function makeZooKeeperTarget(): Target & LaunchableTarget {
       return { command: process.execPath, args: [KEEPER, JSON.stringify(kept)], env: {} };
     },
     resolveSettings,
-    // Followers notice the silence, elect another server, and join it.
+    // Followers must detect the failure, elect a new leader and join it.
     electionTimeoutNsMax: (settings) =>
       (SYNC_LIMIT + INIT_LIMIT) * tickTimeMs(settings) * MILLISECOND,
     probe,
@@ -45,7 +45,7 @@ function promises(readMode: string): ConsistencyPromise {
   if (readMode === 'quorum') return { consistency: 'linearizable', models: MODELS };
   const needsOldLeader = readMode === 'sync';
   const note = needsOldLeader
-    ? 'sync asks no quorum, so a leader that was just replaced may answer with old data'
-    : 'a server answers reads from its own copy, which may be behind';
+    ? 'sync does not contact a quorum, so a deposed leader may return stale data'
+    : 'a server serves reads from its own copy, which may be stale';
   return { consistency: 'weaker', models: MODELS, allows: ['stale-read'], note, needsOldLeader };
 }

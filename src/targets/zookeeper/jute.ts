@@ -1,9 +1,11 @@
-/** Jute, the encoding of ZooKeeper's records: big-endian numbers, and a length before each text or list. */
+/** Jute, ZooKeeper's record encoding: big-endian numbers, and length-prefixed strings and lists. */
 
-/** A number is a 32-bit integer, a bigint a 64-bit one. A string stands for a text or a buffer. */
+/**
+ * A number is a 32-bit integer, a bigint is a 64-bit integer, and a string may also be a buffer.
+ */
 export type Field = number | bigint | boolean | string;
 
-/** One packet: its length, then the fields. */
+/** Encodes fields as one length-prefixed packet. */
 export function packetOf(fields: readonly Field[]): Buffer {
   return withLength(Buffer.concat(fields.map(bytesOf)));
 }
@@ -30,7 +32,7 @@ export class Reader {
   }
 
   bytes(count: number): Buffer {
-    if (count > this.#rest.length) throw new RangeError('the answer is too short');
+    if (count > this.#rest.length) throw new RangeError('the response is truncated');
     const taken = this.#rest.subarray(0, count);
     this.#rest = this.#rest.subarray(count);
     return taken;
@@ -40,7 +42,7 @@ export class Reader {
     return this.bytes(4).readInt32BE();
   }
 
-  /** A null buffer has the length -1, and is read as an empty text. */
+  /** A null buffer has length -1 and is read as an empty string. */
   text(): string {
     return this.bytes(Math.max(0, this.int())).toString();
   }

@@ -1,11 +1,11 @@
-/** Writes a server's configuration, and runs it behind a relay: `node keeper.ts JSON`. */
+/** Writes a server's configuration and runs it behind a relay. Usage: `node wrapper.ts JSON`. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { runToEnd } from '../relay/run-to-end.ts';
 import type { KeptZooKeeper } from './launch.ts';
 import { startRelay } from './relay.ts';
 
-// Gong's own launch wrote it.
+// Gong generated this argument, so it needs no validation.
 const kept = JSON.parse(process.argv[2] ?? '') as KeptZooKeeper;
 process.chdir(kept.dataDir);
 for (const [name, lines] of Object.entries(kept.files)) {

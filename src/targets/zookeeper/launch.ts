@@ -8,13 +8,13 @@ import { type RelayPlan, type ServerPorts } from './relay.ts';
 import { SESSION_TIMEOUT_MS } from './session.ts';
 import { INIT_LIMIT, SYNC_LIMIT, tickTimeMs } from './settings.ts';
 
-/** What `keeper.ts` is told. */
+/** The argument of `wrapper.ts`. */
 export interface KeptZooKeeper extends KeptProgram {
-  /** The server runs in it, so no path has to be quoted in a file. */
+  /** The server's working directory, so that configuration files need no quoted paths. */
   readonly dataDir: string;
-  /** Lines by file name. */
+  /** The lines of each configuration file, by file name. */
   readonly files: Readonly<Record<string, readonly string[]>>;
-  /** Undefined when nodes reach each other directly. */
+  /** Undefined when nodes connect to each other directly. */
   readonly relay: RelayPlan | undefined;
 }
 
@@ -33,7 +33,7 @@ const JARS = [
 ];
 
 const JVM_FLAGS = [
-  // Several servers share a small machine, and restart often.
+  // Several servers share a small machine and restart often.
   '-Xms32m',
   '-Xmx512m',
   '-XX:+UseSerialGC',
@@ -47,17 +47,15 @@ const JVM_FLAGS = [
   '-Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss.SSS',
   '-Dorg.slf4j.simpleLogger.showShortLogName=true',
   '-Dorg.slf4j.simpleLogger.showThreadName=false',
-  // It would log every probe, and a stack for every client that leaves.
+  // This logger would log every probe, and a stack trace for every disconnect.
   '-Dorg.slf4j.simpleLogger.log.org.apache.zookeeper.server.NIOServerCnxn=error',
 ];
 
 /**
- * How one node is run.
+ * Returns a node's launch configuration. All servers share one member list of host names. Each has
+ * its own hosts file, which resolves the other names to its relay and thus to the links.
  *
- * All servers have the same list of members, by name. Each has its own hosts file, in which the name of
- * another server leads to this node's relay, and so to the link.
- *
- * @throws UserError those of the settings
+ * @throws UserError for invalid settings
  */
 export function zooKeeperNode(request: LaunchRequest, program: FoundProgram): KeptZooKeeper {
   const { node, dataDir, host, peerPort, initial, common } = request;
@@ -90,14 +88,14 @@ export function zooKeeperNode(request: LaunchRequest, program: FoundProgram): Ke
   };
 }
 
-/** Linux answers on all of 127.0.0.0/8. A port that one node owns gives it addresses that no other uses. */
+/** Derives a loopback address from a port that the node owns. Linux routes all of 127.0.0.0/8. */
 export function addressAt(port: number, id: number): string {
   return `127.${128 + (port >> 8)}.${port & 255}.${id}`;
 }
 
 /**
- * A server listens on an address of its own, so it can use two port numbers of the cluster's range. Behind
- * links all servers use the last two. Otherwise each uses its peer port and the port below.
+ * Each server has its own address, so it can reuse two ports of the cluster's range: the last two
+ * with link proxies, and otherwise its peer port and the port below.
  */
 function serverPorts({ common, peers, peerPort }: LaunchRequest, node: NodeId): ServerPorts {
   const quorum =
@@ -118,13 +116,13 @@ function configOf(request: LaunchRequest): readonly string[] {
     `initLimit=${INIT_LIMIT}`,
     `syncLimit=${SYNC_LIMIT}`,
     `maxSessionTimeout=${SESSION_TIMEOUT_MS}`,
-    // All clients come from one address.
+    // Remove the per-address connection limit, because all clients share one address.
     'maxClientCnxns=0',
     'standaloneEnabled=false',
     'admin.enableServer=false',
-    // In KiB. By default every log file takes 64 MiB.
+    // The unit is KiB. By default, every log file takes 64 MiB.
     'preAllocSize=1024',
-    // By default a server without a leader waits up to a minute before it asks again.
+    // By default, a server without a leader waits up to a minute between notifications.
     `fastleader.maxNotificationInterval=${SYNC_LIMIT * tickMs}`,
     ...initial.map((name, i) => {
       const { quorum, election } = serverPorts(request, name);

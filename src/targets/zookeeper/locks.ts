@@ -1,8 +1,7 @@
 /**
- * A lock is a node with one sequential child while it is held. The child's number is the fencing token, and
- * its data says when the lease ends.
- *
- * The child is not ephemeral: in the workload a lock outlives the connection of the client that took it.
+ * A lock is a znode that has one sequential child while it is held. The child's number is the
+ * fencing token, and its data is the lease's end time. The child is not ephemeral, because in the
+ * workload a lock outlives the connection of the client that acquired it.
  */
 import type { Attempted } from '../../raft/client/session-client.ts';
 import { done, NOT_APPLIED } from '../stepwise/client.ts';
@@ -25,21 +24,21 @@ const SEQUENCE_DIGITS = 10;
 
 export async function acquire(ask: Ask, path: string, ttlMs: number): Promise<Attempted> {
   valueOf(await ask(EMPTY_WRITE));
-  // Each grant raises the version of the lock's node, so only one of two racing clients gets the lock.
+  // Each grant increments the lock znode's version, so only one of two racing clients wins.
   const { content: holders, version } = valueOf(await askWithNode(ask, path, getChildren(path)));
   const guards: Request<unknown>[] = [setData(path, '', version)];
   for (const name of holders) {
     const found = await ask(getData(`${path}/${name}`));
-    // It was held a moment ago, during this operation.
+    // The lock was held a moment ago, during this operation.
     if (found === 'NoNode') return NOT_APPLIED;
     const lease = valueOf(found);
     if (Number(lease.content) > Date.now()) return NOT_APPLIED;
-    // A renewal in between changes this version, and keeps the lock.
+    // A concurrent renewal changes this version, so the holder retains the lock.
     guards.push(remove(`${path}/${name}`, lease.version));
   }
   const grant = create(`${path}/${HOLDER}`, leaseEnd(ttlMs), 'sequential');
   const granted = await ask(multi(guards, grant));
-  // Another client got or renewed the lock since it was read, so it was held during this operation.
+  // Another client acquired or renewed the lock meanwhile, so it was held during this operation.
   if (granted === 'BadVersion') return NOT_APPLIED;
   return done(Number(valueOf(granted).slice(-SEQUENCE_DIGITS)));
 }

@@ -8,20 +8,20 @@ const LOCK = { model: 'lease-lock', readMode: 'sync' };
 const isGranted = (one: Completion): boolean => one.type === 'ok' && one.applied !== false;
 const tokenOf = (one?: Completion): number => (one?.type === 'ok' ? Number(one.value) : NaN);
 
-describe.runIf(await present('zookeeper'))('three servers of ZooKeeper', () => {
+describe.runIf(await present('zookeeper'))('a ZooKeeper cluster of three servers', () => {
   const nodes = new ThreeNodes(makeZooKeeperTarget());
   beforeAll(() => nodes.start());
   afterAll(() => nodes[Symbol.asyncDispose]());
 
-  test('a key is written, compared and deleted through any server', async () => {
+  test('a key can be written, compared and deleted through any server', async () => {
     await expect(checkRegister(nodes, 'quorum')).resolves.toBeUndefined();
   });
 
-  test('a queue gives each element once, the oldest first', async () => {
+  test('a queue delivers each element once, oldest first', async () => {
     await expect(checkQueue(nodes, 'sync')).resolves.toBeUndefined();
   });
 
-  test('one of several clients gets a lock, and its token is void after the release', () =>
+  test('exactly one of several clients acquires a lock, and its token is invalid after the release', () =>
     nodes.onNewKey(LOCK, async (operate) => {
       const tries = await Promise.all([1, 2, 3].map(() => operate('acquire')));
       expect(tries.filter(isGranted)).toHaveLength(1);
@@ -39,7 +39,7 @@ describe.runIf(await present('zookeeper'))('three servers of ZooKeeper', () => {
       expect(isGranted(await operate('renew', [token, null]))).toBe(false);
     }));
 
-  test('a leader behind a cut is replaced in a higher epoch, and catches up after the heal', async () => {
+  test('a partitioned leader is replaced in a higher epoch and catches up after the heal', async () => {
     const { leader, follower, followers, term } = await nodes.settled();
     const operate = nodes.on(nodes.newKey(), 'register', 'sync');
     {

@@ -13,8 +13,8 @@ const ROLES: ReadonlyMap<string, Role> = new Map<string, Role>([
 ]);
 
 /**
- * Asks with `srvr`, the one four-letter command that servers allow by default. The term is the epoch: the
- * upper half of the last transaction id.
+ * Probes with `srvr`, the only four-letter command that servers allow by default. The term is the
+ * epoch, which is the upper half of the last transaction id.
  */
 export async function probe(url: string, timeoutNs: number): Promise<NodeStatus | ProbeFailure> {
   const endMs = performance.now() + timeoutNs / MILLISECOND;
@@ -24,7 +24,7 @@ export async function probe(url: string, timeoutNs: number): Promise<NodeStatus 
   const role = ROLES.get(/^Mode: (\S+)$/m.exec(text)?.[1] ?? '');
   const hex = /^Zxid: (0x[0-9a-f]+)$/m.exec(text)?.[1];
   if (role === undefined || hex === undefined) {
-    return { failure: text.trim().split('\n', 1)[0]?.slice(0, 200) || 'no answer to srvr' };
+    return { failure: text.trim().split('\n', 1)[0]?.slice(0, 200) || 'no response to srvr' };
   }
   const zxid = BigInt(hex);
   if (role === 'leader' && BigInt.asUintN(32, zxid) === 0n) await beginEpoch(url, endMs);
@@ -32,9 +32,9 @@ export async function probe(url: string, timeoutNs: number): Promise<NodeStatus 
   return { role, term: Number(zxid >> 32n), version };
 }
 
-/** Followers show a new epoch only after its first transaction. An idle cluster would never look settled. */
+/** Followers report a new epoch only after its first transaction, so an idle cluster needs one. */
 async function beginEpoch(url: string, endMs: number): Promise<void> {
   await using session = new Session(url);
-  // If this fails, the next probe finds the epoch still empty.
+  // If this fails, the next probe tries again.
   await session.ask(EMPTY_WRITE, endMs).catch(() => {});
 }

@@ -1,4 +1,4 @@
-/** A queue is a node with a sequential child for each element. */
+/** A queue is a znode with a sequential child for each element. */
 import type { Attempted } from '../../raft/client/session-client.ts';
 import { done } from '../stepwise/client.ts';
 import { ANY_VERSION, create, EMPTY_WRITE, getChildren, getData, remove } from './requests.ts';
@@ -10,7 +10,7 @@ export async function enqueue(ask: Ask, path: string, element: string): Promise<
   return done();
 }
 
-/** The client that deletes a child has taken it. It tries a child only when all older ones are gone. */
+/** The client that deletes a child has dequeued it. Children are tried from oldest to newest. */
 export async function dequeue(ask: Ask, path: string): Promise<Attempted> {
   valueOf(await ask(EMPTY_WRITE));
   const listed = await ask(getChildren(path));
@@ -25,6 +25,7 @@ export async function dequeue(ask: Ask, path: string): Promise<Attempted> {
     valueOf(removed);
     return done(content);
   }
-  // Others took them all. More may have come meanwhile, so the queue need not be empty. The deadline ends this.
+  // Other clients took all listed elements, but more may have arrived. The deadline ends the
+  // retries.
   return dequeue(ask, path);
 }

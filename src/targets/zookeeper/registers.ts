@@ -1,4 +1,4 @@
-/** A register is the data of one node. Empty data stands for an absent key. */
+/** A register is the data of one znode. Empty data means an absent key. */
 import type { Attempted } from '../../raft/client/session-client.ts';
 import { done, NOT_APPLIED } from '../stepwise/client.ts';
 import {
@@ -12,7 +12,7 @@ import {
 import { type Ask, valueOf } from './session.ts';
 import { askWithNode } from './tree.ts';
 
-/** What is sent before a read, to bring the server up to date. */
+/** A request that is sent before a read to bring the server up to date. */
 export type Barrier = Request<null> | undefined;
 
 export async function read(ask: Ask, path: string, barrier: Barrier): Promise<Attempted> {
@@ -35,7 +35,7 @@ export async function compareAndSet(
   path: string,
   { from, to }: { readonly from: string | null; readonly to: string | null },
 ): Promise<Attempted> {
-  // A different value is an observation in the history. It must not be stale in any read mode.
+  // A mismatch is recorded as an observation, so it must not be stale in any read mode.
   const { content, version } = await current(ask, path, EMPTY_WRITE);
   return content === from ? write(ask, path, to, version) : NOT_APPLIED;
 }
@@ -47,7 +47,7 @@ async function current(
 ): Promise<Versioned<string | null>> {
   if (barrier !== undefined) valueOf(await ask(barrier));
   const result = await ask(getData(path));
-  // A node has the version 0 from its creation until its first write.
+  // A znode has version 0 from its creation until its first write.
   if (result === 'NoNode') return { content: null, version: 0 };
   const { content, version } = valueOf(result);
   return { content: content === '' ? null : content, version };

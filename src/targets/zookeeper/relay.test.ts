@@ -10,7 +10,7 @@ import { type ServerPorts, startRelay } from './relay.ts';
 
 const bytes = (fields: readonly Field[]): Buffer => Buffer.concat(fields.map(bytesOf));
 
-/** Sends through a relay whose link leads back to itself, and gives what its server receives. */
+/** Sends fields through a relay whose link loops back, and returns what the server receives. */
 async function relayed(kind: keyof ServerPorts, fields: readonly Field[]) {
   await using closing = new AsyncDisposableStack();
   const [own = 0, quorum = 0, election = 0] = closing.use(await claimPorts(3)).ports;
@@ -28,7 +28,7 @@ async function relayed(kind: keyof ServerPorts, fields: readonly Field[]) {
 
 describe.runIf(process.platform === 'linux')('the relay of a ZooKeeper server', () => {
   test.each([[[]], [['a vote']]])(
-    'an election greeting followed by %j names the relay, so that the call back takes the link',
+    "an election greeting followed by %j is rewritten to name the relay's address",
     async (rest: readonly string[]) => {
       const { peer, received } = await relayed('election', [-65_536n, 2n, '127.0.0.9:1', ...rest]);
       expect(received).toEqual(bytes([-65_536n, 2n, peer, ...rest]));

@@ -9,13 +9,13 @@ export interface ServerPorts {
   readonly election: number;
 }
 
-/** Leads both kinds of traffic between two servers through their one link. */
+/** The configuration of a relay that carries quorum and election traffic over one link. */
 export interface RelayPlan {
   /** The address that this node's server listens on. */
   readonly server: string;
-  /** The same for all servers, since each has its own address. */
+  /** The ports are the same for all servers, since each has its own address. */
   readonly ports: ServerPorts;
-  /** Where connections arrive that came through a link. */
+  /** The address at which connections arrive from a link. */
   readonly behindLinks: Place;
   /** For each other node: its server id, the address that this server dials, and the link to it. */
   readonly peers: readonly { readonly id: number; readonly host: string; readonly link: Place }[];
@@ -23,12 +23,12 @@ export interface RelayPlan {
 
 /** An election connection starts with a negative protocol version, a follower's with a small packet type. */
 const ELECTION_FIRST_BYTE = 0xff;
-/** That version and the caller's id; its address follows. A follower's first packet is longer than this. */
+/** The length of the protocol version and the caller's id. A follower's first packet is longer. */
 const GREETING_BYTES = 16;
 const LEADER_DIALS_MAX = 40;
 const LEADER_DIAL_PAUSE_MS = 50;
 
-/** Rejects when a port is taken. */
+/** Rejects when a port is in use. */
 export function startRelay(plan: RelayPlan): Promise<Server[]> {
   const outgoing = plan.peers.flatMap(({ host, link }) =>
     [plan.ports.quorum, plan.ports.election].map((port) =>
@@ -42,16 +42,16 @@ export function startRelay(plan: RelayPlan): Promise<Server[]> {
   return Promise.all([...outgoing, incoming]);
 }
 
-/** Dials the port of the server that a connection from a link is meant for. */
+/** Connects to the quorum or election port, depending on the connection's first bytes. */
 async function toServer(socket: Socket, { server, ports, peers }: RelayPlan): Promise<Socket> {
   const start = await take(socket, GREETING_BYTES);
   if (start[0] !== ELECTION_FIRST_BYTE) {
     return beginWith(await openLeader({ host: server, port: ports.quorum }), start);
   }
-  // A server dials back to the address in the greeting. The caller's real one would lead around the link.
+  // Rewrite the greeting's address: the server connects back to it, and must use the link.
   await take(socket, (await take(socket, 4)).readUInt32BE());
   const caller = peers.find(({ id }) => id === Number(start.readBigInt64BE(8)));
-  if (caller === undefined) throw new Error('the caller is no member');
+  if (caller === undefined) throw new Error('the caller is not a cluster member');
   const address = bytesOf(`${caller.host}:${ports.election}`);
   const election = await open({ host: server, port: ports.election });
   return beginWith(election, Buffer.concat([start, address]));
@@ -62,11 +62,11 @@ function beginWith(socket: Socket, bytes: Buffer): Socket {
   return socket;
 }
 
-/** Takes the next bytes out of the stream, and leaves it paused. Rejects when it ends before. */
+/** Reads exactly `count` bytes and leaves the socket paused. Rejects if it closes first. */
 function take(socket: Socket, count: number): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     let received = Buffer.alloc(0);
-    const onEnd = (): void => reject(new Error('the caller left'));
+    const onEnd = (): void => reject(new Error('the caller disconnected'));
     const onData = (chunk: Buffer): void => {
       received = Buffer.concat([received, chunk]);
       if (received.length < count) return;
@@ -79,8 +79,8 @@ function take(socket: Socket, count: number): Promise<Buffer> {
 }
 
 /**
- * A leader opens its port only after it has won, and followers dial again when they are refused. Behind a
- * link they are never refused, so the relay dials again for them.
+ * A leader opens its port only after the election, and followers retry refused connections. A link
+ * never refuses, so the relay retries on their behalf.
  */
 async function openLeader(place: Place): Promise<Socket> {
   for (let dials = 1; ; dials++) {

@@ -4,28 +4,30 @@ import type { Field, Reader } from './jute.ts';
 export interface Request<T> {
   readonly opCode: number;
   readonly fields: readonly Field[];
-  /** False when it changes nothing that a history can see. Without an answer it is then `fail`. */
+  /**
+   * False if the request has no effect visible in a history, so that a lost response is a `fail`.
+   */
   readonly isChange: boolean;
-  /** Reads the body of an answer whose header has no error. */
+  /** Parses the body of a response whose header has no error. */
   readonly read: (reader: Reader) => Answer<T>;
 }
 
 export type Answer<T> = { readonly value: T } | { readonly code: number };
 
-/** A node's data or children, with the version of its data. */
+/** A znode's data or children, with the version of its data. */
 export interface Versioned<T> {
   readonly content: T;
   readonly version: number;
 }
 
 export const ANY_VERSION = -1;
-/** A list of one entry: all permissions for everybody. */
+/** An ACL with one entry, which grants all permissions to everyone. */
 const OPEN_ACL = [1, 31, 'world', 'anyone'];
 const CREATE_FLAGS = { persistent: 0, sequential: 2 };
 const NO_WATCH = false;
 const NOTHING = { value: null };
 
-/** Answers with the path of the new node. */
+/** The response is the path of the new znode. */
 export function create(
   path: string,
   data: string,
@@ -49,13 +51,13 @@ export function setData(path: string, data: string, version: number): Request<Ve
   return { opCode: 5, fields: [path, data, version], isChange: true, read };
 }
 
-/** Answers with the names in order. */
+/** The result is the sorted list of child names. */
 export function getChildren(path: string): Request<Versioned<readonly string[]>> {
   const read = (reader: Reader) => withStat(reader.texts().toSorted(), reader);
   return { opCode: 12, fields: [path, NO_WATCH], isChange: false, read };
 }
 
-/** Does all parts or none. Answers as the last part does, or with the code of the part that failed. */
+/** Runs requests atomically. The result is that of the last one, or the code of the failed one. */
 export function multi<T>(before: readonly Request<unknown>[], last: Request<T>): Request<T> {
   const parts = [...before, last];
   const fields = parts.flatMap((part) => [part.opCode, false, -1, ...part.fields]);
@@ -64,7 +66,7 @@ export function multi<T>(before: readonly Request<unknown>[], last: Request<T>):
     fields: [...fields, -1, true, -1],
     isChange: parts.some(({ isChange }) => isChange),
     read(reader) {
-      // Parts before the one that failed have the code 0.
+      // Requests before the failed one have the code 0.
       const answers = before.map((part) => readPart(part, reader));
       const failed = answers.filter((one) => 'code' in one).find(({ code }) => code !== 0);
       return failed ?? readPart(last, reader);
@@ -86,7 +88,7 @@ function withoutResult(opCode: number, fields: readonly Field[]): Request<null> 
   return { opCode, fields, isChange: false, read: () => NOTHING };
 }
 
-/** Waits until the server has what its leader has sent so far. The leader asks nobody. */
+/** Waits until the server has caught up with its leader. The leader does not contact a quorum. */
 export const SYNC: Request<null> = withoutResult(9, ['/']);
 
 /** A transaction that only checks that the root exists. A quorum must commit it like any write. */

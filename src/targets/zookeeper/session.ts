@@ -7,15 +7,15 @@ import { Wire } from './wire.ts';
 /** The client sends no pings. When an idle session expires, the next request opens a new one. */
 export const SESSION_TIMEOUT_MS = 30_000;
 
-/** Protocol version, last transaction seen, time-out, no session id, no password, not read-only. */
+/** The fields are: protocol version, last zxid, timeout, session id, password and read-only. */
 const NEW_SESSION = packetOf([0, 0n, SESSION_TIMEOUT_MS, 0n, '\0'.repeat(16), false]);
 
 export type Result<T> = { readonly value: T } | Conflict;
 
-/** Sends one request within the deadline of its operation: see `Session.ask`. */
+/** Sends one request within its operation's deadline. */
 export type Ask = <T>(request: Request<T>) => Promise<Result<T>>;
 
-/** A session with one server, opened when it is needed. One request at a time, each sent once. */
+/** A lazily opened session with one server. It sends one request at a time and never retries. */
 export class Session implements AsyncDisposable {
   readonly #url: string;
   #wire: Wire | undefined;
@@ -31,7 +31,7 @@ export class Session implements AsyncDisposable {
   async ask<T>(request: Request<T>, endMs: number): Promise<Result<T>> {
     this.#isIdle = false;
     const wire = this.#wire?.isOpen === true ? this.#wire : await this.#open(endMs);
-    if (performance.now() >= endMs) throw new StepError('fail', 'not sent in time');
+    if (performance.now() >= endMs) throw new StepError('fail', 'timed out before sending');
     const unanswered = request.isChange ? 'info' : 'fail';
     const answer = await this.#exchange(wire, request, endMs).catch((error: unknown) => {
       wire[Symbol.dispose]();
@@ -46,7 +46,7 @@ export class Session implements AsyncDisposable {
     throw new StepError(unanswered, nameOf(answer.code));
   }
 
-  /** Does not wait for the server: a session that it does not close expires. */
+  /** Does not wait for the server, because an unclosed session expires anyway. */
   [Symbol.asyncDispose](): Promise<void> {
     this.#isDisposed = true;
     if (this.#isIdle && this.#wire?.isOpen === true) this.#send(this.#wire, CLOSE_SESSION);
@@ -54,7 +54,7 @@ export class Session implements AsyncDisposable {
     return Promise.resolve();
   }
 
-  /** No request is sent before the server has granted the session, so every failure here is certain. */
+  /** No request is sent before the session is granted, so every failure here is definite. */
   async #open(endMs: number): Promise<Wire> {
     if (this.#isDisposed) throw new StepError('fail', 'the client is closed');
     const wire = new Wire(this.#url);
@@ -63,19 +63,19 @@ export class Session implements AsyncDisposable {
     try {
       wire.send(NEW_SESSION);
       const grantedTimeoutMs = (await wire.packet(endMs)).readInt32BE(4);
-      if (grantedTimeoutMs <= 0) throw new Error('the server refused it');
+      if (grantedTimeoutMs <= 0) throw new Error('the server rejected the session');
       return wire;
     } catch (error) {
       wire[Symbol.dispose]();
-      throw new StepError('fail', `no session: ${messageOf(error)}`);
+      throw new StepError('fail', `could not open a session: ${messageOf(error)}`);
     }
   }
 
   async #exchange<T>(wire: Wire, request: Request<T>, endMs: number): Promise<Answer<T>> {
     this.#send(wire, request);
     const reader = new Reader(await wire.packet(endMs));
-    if (reader.int() !== this.#xid) throw new Error('the answer belongs to another request');
-    // The server's last transaction id.
+    if (reader.int() !== this.#xid) throw new Error('the response belongs to another request');
+    // Skip the server's last transaction id.
     reader.bytes(8);
     const code = reader.int();
     return code === 0 ? request.read(reader) : { code };
@@ -86,8 +86,8 @@ export class Session implements AsyncDisposable {
   }
 }
 
-/** @throws StepError (`fail`) for a conflict: the request changed nothing */
+/** @throws StepError (`fail`) for a conflict, because the request changed nothing */
 export function valueOf<T>(result: Result<T>): T {
   if (typeof result !== 'string') return result.value;
-  throw new StepError('fail', `another client changed the node first: ${result}`);
+  throw new StepError('fail', `another client changed the znode first: ${result}`);
 }

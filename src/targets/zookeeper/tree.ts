@@ -3,17 +3,17 @@ import type { Ask, Result } from './session.ts';
 
 const ROOT = '/gong';
 
-/** The node of a key. The prefix keeps keys such as `..` from being read as paths. */
+/** Returns a key's znode path. The prefix keeps keys such as `..` from being read as paths. */
 export function pathOf(key: string): string {
   return `${ROOT}/key-${encodeURIComponent(key)}`;
 }
 
 /**
- * Sends a request that needs the node of a key. If ZooKeeper answers that the node is missing, the request
- * had no effect; then the node is created and the request is made for it.
+ * Sends a request, creating the key's znode and resending if it is missing (the first attempt then
+ * had no effect).
  *
- * A new node is empty, which means the same as no node. So creating it is no change in a history. It is never
- * deleted, since versions and sequence numbers would start again.
+ * An empty znode means the same as no znode, so creating it is invisible in a history. It is never
+ * deleted, because versions and sequence numbers would restart.
  */
 export async function askWithNode<T>(
   ask: Ask,

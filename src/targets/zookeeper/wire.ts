@@ -1,26 +1,26 @@
 import { connect, type Socket } from 'node:net';
 
 const CLIENT_PORT = 2181;
-/** ZooKeeper's own limit is 1 MiB unless it is raised. Far more than that comes from another kind of server. */
+/** ZooKeeper's default limit is 1 MiB, so a far larger response is from another kind of server. */
 const ANSWER_BYTES_MAX = 16 * 1024 * 1024;
 
-/** One socket to one server. Deadlines are on the clock of `performance.now()`. */
+/** A socket to one server. Deadlines are `performance.now()` times. */
 export class Wire implements Disposable {
   readonly #socket: Socket;
   #received: Buffer = Buffer.alloc(0);
-  /** Why the socket is closed. */
+  /** The reason that the socket is closed. */
   #lost: string | undefined;
   #hasEnded = false;
   #wake: () => void = () => {};
 
-  /** @param url - `zk://127.0.0.1:2181`, or with any other scheme */
+  /** @param url - such as `zk://127.0.0.1:2181`; the scheme is ignored */
   constructor(url: string) {
     const { hostname, port } = new URL(url);
     const host = hostname.replace(/^\[|\]$/g, '');
     this.#socket = connect({ host, port: Number(port || CLIENT_PORT), noDelay: true })
       .on('data', (chunk: Buffer) => {
         this.#received = Buffer.concat([this.#received, chunk]);
-        if (this.#received.length > ANSWER_BYTES_MAX) this.#lose('the answer is too long');
+        if (this.#received.length > ANSWER_BYTES_MAX) this.#lose('the response is too long');
         this.#wake();
       })
       .on('error', (error) => this.#lose(error.message || error.name))
@@ -38,18 +38,18 @@ export class Wire implements Disposable {
     this.#socket.write(bytes);
   }
 
-  /** The next packet, without its length. Rejects when it does not arrive whole and in time. */
+  /** Returns the next packet without its length prefix. Rejects on timeout or disconnect. */
   async packet(endMs: number): Promise<Buffer> {
     await this.#until(() => this.#received.length >= 4, endMs);
     const end = 4 + this.#received.readUInt32BE();
-    if (end > ANSWER_BYTES_MAX) throw new Error('the answer is not from ZooKeeper');
+    if (end > ANSWER_BYTES_MAX) throw new Error('the response is not from ZooKeeper');
     await this.#until(() => this.#received.length >= end, endMs);
     const packet = this.#received.subarray(4, end);
     this.#received = this.#received.subarray(end);
     return packet;
   }
 
-  /** All that the server sends before it closes the connection. */
+  /** Returns everything that the server sends before it closes the connection. */
   async text(endMs: number): Promise<string> {
     await this.#until(() => this.#hasEnded, endMs);
     return this.#received.toString();

@@ -33,7 +33,7 @@ async function answering(...answers: Parameters<typeof startAnswering>[0]) {
 }
 
 test.each([drop, tear])(
-  'an acquire without a whole answer is undone, not repeated (%#)',
+  'a Redlock acquire without a complete reply is undone and not retried (%#)',
   async (end) => {
     const { server, ask } = await answering(PONG, end, YES);
     expect(await ask('acquire', null)).toMatchObject({ type: 'fail' });
@@ -42,7 +42,7 @@ test.each([drop, tear])(
   },
 );
 
-test.each([drop, tear])('a release without a whole answer may have happened (%#)', async (end) => {
+test.each([drop, tear])('a Redlock release without a complete reply has an unknown outcome (%#)', async (end) => {
   const { server, ask } = await answering(PONG, (socket) => socket.end(YES), PONG, end, PONG);
   expect(await ask('acquire', null)).toEqual({ type: 'ok', value: 1 });
   await server.idle();
@@ -51,7 +51,7 @@ test.each([drop, tear])('a release without a whole answer may have happened (%#)
   expect(server.seen).toHaveLength(5);
 });
 
-test('a refusal says that the lock is held only while a client holds it', async () => {
+test('a denied acquire counts as "lock is held" only while a client holds the lock', async () => {
   const { ask } = await answering(PONG, NO, NO, PONG, YES, PONG, NO, NO);
   expect(await ask('acquire', null)).toMatchObject({ type: 'fail' });
   await ask('acquire', null);
@@ -73,7 +73,7 @@ test.runIf(await present('redis')).each([
   ['always', { type: 'ok', value: null, applied: false }],
   ['never', { type: 'ok', value: 2 }],
 ])(
-  'with fsync=%s, a second acquire after a majority restarted ends as %o',
+  'with fsync=%s, a second acquire after a majority has restarted completes as %o',
   async (fsync, second) => {
     const target = makeRedlockTarget();
     await using closing = new AsyncDisposableStack();

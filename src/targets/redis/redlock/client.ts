@@ -5,12 +5,12 @@ import { Connection, countdown } from '../connection.ts';
 import type { Grants } from './grants.ts';
 import { ScriptServer } from './server.ts';
 
-/** Every lock of Redlock expires. Thirty days stand for one that does not: no run is that long. */
+/** Every Redlock lock expires, so 30 days, longer than any run, stands for "never". */
 const FOR_GOOD_MS = 30 * 24 * 3_600_000;
-/** The package waits for all servers, so a silent one gets only this share of an operation's time. */
+/** The library waits for all servers, so each gets only this share of an operation's time. */
 const SERVER_SHARE = 1 / 5;
 
-/** What one operation works with. */
+/** The context of one lock operation. */
 interface Attempt {
   readonly redlock: Redlock;
   readonly servers: readonly ScriptServer[];
@@ -19,11 +19,11 @@ interface Attempt {
 }
 
 /**
- * An application that takes locks with the package. It stands for one on the machine of its node: it reaches the
- * other servers through that node's links, and does nothing while the node is down.
+ * Models an application that uses the Redlock library on its node's machine: it reaches other
+ * servers through that node's links, and does nothing while the node is down.
  *
- * It holds a lock from the grant until it begins to release it, or until the time that the package named is over.
- * The history says only that, because Redlock promises only that no two hold a lock at once.
+ * A lock counts as held from its grant until its release starts or its validity time ends. The
+ * history records only that, because Redlock guarantees only mutual exclusion.
  */
 export class LockClient implements Client {
   readonly #own: Connection;
@@ -40,7 +40,7 @@ export class LockClient implements Client {
     const leftNs = countdown(deadlineNs);
     const { default: Package } = await import('redlock');
     const ping = await this.#own.exchange(['PING'], leftNs() / 2);
-    // Nothing about the lock was sent yet.
+    // No lock request has been sent yet.
     if (ping.type !== 'reply') return { type: 'fail', error: ping.error };
     const timeoutNs = (): number => Math.min(leftNs(), deadlineNs * SERVER_SHARE);
     const servers = this.#all.map((connection) => new ScriptServer(connection, timeoutNs));
@@ -48,11 +48,11 @@ export class LockClient implements Client {
     if (f === 'acquire') return this.#acquire(attempt);
     const [token, leaseMs = null]: readonly Json[] = Array.isArray(value) ? value : [value];
     const lock = this.#grants.take(key, Number(token));
-    // The package needs the object of a grant, so nothing can be sent.
-    if (lock === undefined) return { type: 'fail', error: 'this grant is over or in use' };
+    // The library needs the grant's lock object, so nothing can be sent.
+    if (lock === undefined) return { type: 'fail', error: 'the grant has ended or another operation is using it' };
     if (lock.expiration <= Date.now()) return { type: 'ok', value, applied: false };
     if (f === 'release') return release(attempt, lock);
-    // A lock that does not expire has no time to extend: its holder just keeps it.
+    // A lock without expiry needs no extension.
     if (leaseMs !== null && !(await isExtended(attempt, lock, Number(leaseMs)))) {
       return { type: 'ok', value, applied: false };
     }
@@ -71,7 +71,8 @@ export class LockClient implements Client {
     if (answers > servers.length / 2 && this.#grants.isHeld(key)) {
       return { type: 'ok', value: null, applied: false };
     }
-    // Redlock may refuse a free lock, as when votes are split. Whatever servers do later, nobody got it.
+    // Redlock may deny a free lock, for example on a split vote. The lock was certainly not
+    // granted.
     return { type: 'fail', error: `not granted: ${votesOf(servers)}` };
   }
 }
@@ -81,13 +82,15 @@ async function release(
   lock: Redlock.Lock,
 ): Promise<Completion> {
   const done = await redlock.unlock(lock).then(() => true, refused);
-  // Without a majority of answers the lock may be free, or become free later.
+  // Without a majority of replies, the lock may be free now or become free later.
   return done === true
     ? { type: 'ok', value }
     : { type: 'info', error: `not released: ${votesOf(servers)}` };
 }
 
-/** False when the lock is lost: the package gives it up when an extension fails. */
+/**
+ * Returns false when the lock is lost, because the library releases it after a failed extension.
+ */
 async function isExtended(
   { redlock }: Attempt,
   lock: Redlock.Lock,
@@ -95,11 +98,11 @@ async function isExtended(
 ): Promise<boolean> {
   const { expiration } = lock;
   const extended = await redlock.extend(lock, leaseMs).catch(refused);
-  // If its time ran out meanwhile, another client may have had it in between.
+  // If the lock expired meanwhile, another client may have held it in between.
   return extended !== undefined && Date.now() < expiration;
 }
 
-/** The package reports a missing majority as a `LockError`. Anything else is a bug. */
+/** The library reports a missing majority as a `LockError`. Any other error is a bug. */
 function refused(error: unknown): undefined {
   if (error instanceof Error && error.name === 'LockError') return undefined;
   throw error;

@@ -16,9 +16,9 @@ import { Grants } from './grants.ts';
 
 const models = ['lease-lock'];
 
-/** The npm package `redlock`, over Redis servers that know nothing of each other. */
+/** Creates the target for the npm package `redlock`, over independent Redis servers. */
 export function makeRedlockTarget(endpoints: readonly string[] = []): Target & LaunchableTarget {
-  /** For the URL of each node: where its clients reach the other servers. */
+  /** For each node's URL, the URLs at which its clients reach the other servers. */
   const others = new Map(endpoints.map((url) => [url, endpoints.filter((one) => one !== url)]));
   const grants = new Grants();
   const prober = new Prober();
@@ -42,7 +42,7 @@ export function makeRedlockTarget(endpoints: readonly string[] = []): Target & L
       if (status === undefined || 'failure' in status) return status;
       return status.role === 'leader'
         ? {}
-        : { failure: 'it is a replica: Redlock needs independent servers' };
+        : { failure: 'the server is a replica, but Redlock needs independent servers' };
     },
     async serverVersion(url, timeoutNs) {
       const status = await prober.probe(url, timeoutNs);
@@ -51,7 +51,7 @@ export function makeRedlockTarget(endpoints: readonly string[] = []): Target & L
       return `${version} on Redis ${redis ?? 'of unknown version'}`;
     },
     connect: (url) =>
-      new LockClient(url, defined(others.get(url), 'a node was launched or named'), grants),
+      new LockClient(url, defined(others.get(url), 'the URL belongs to a launched node or an endpoint'), grants),
   };
 }
 

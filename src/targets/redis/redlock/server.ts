@@ -5,9 +5,9 @@ import { isRefusal, type Reply } from '../reply.ts';
 type Words = readonly Redlock.EvalArg[];
 type Callback = (error: Error | null, reply: Reply) => void;
 
-/** One Redis server as the package wants it, for one operation. It sends each command once. */
+/** Adapts a Redis connection to the library's interface for one operation, without retries. */
 export class ScriptServer implements Redlock.CompatibleRedisClient {
-  /** What the first script of the operation returned, or why it did not. */
+  /** The reply or error of the operation's first script. */
   first: Reply | Error | undefined;
   readonly #connection: Connection;
   readonly #timeoutNs: () => number;
@@ -29,7 +29,7 @@ export class ScriptServer implements Redlock.CompatibleRedisClient {
     const sent = await this.#connection.exchange(words.map(String), this.#timeoutNs());
     const reply = sent.type === 'reply' ? sent.reply : { refusal: sent.error };
     const error = isRefusal(reply) ? new Error(reply.refusal) : null;
-    // After NOSCRIPT the package sends the whole script.
+    // After NOSCRIPT, the library sends the full script.
     if (error?.message.startsWith('NOSCRIPT') !== true) this.first ??= error ?? reply;
     callback?.(error, error === null ? reply : null);
   }

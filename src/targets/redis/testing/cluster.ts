@@ -8,7 +8,7 @@ import type { LaunchableTarget, Target } from '../../../contracts/target.ts';
 import { SECOND } from '../../../lib/duration.ts';
 import type { Settings } from '../settings.ts';
 
-/** Generous: a busy machine is no bug. */
+/** The timeout allows for a busy machine. */
 export const WAIT = { timeout: 90_000, interval: 100 };
 
 /** Starts nodes and waits until they serve. `closing` stops them and removes their data. */
@@ -32,7 +32,7 @@ export async function untilServing(target: Target, cluster: LocalCluster): Promi
   for (const node of cluster.nodes) {
     await vi.waitFor(async () => {
       const status = await target.probe(cluster.url(node), 5 * SECOND);
-      expect(status ?? { failure: 'no answer' }).not.toHaveProperty('failure');
+      expect(status ?? { failure: 'no response' }).not.toHaveProperty('failure');
     }, WAIT);
   }
 }
