@@ -15,7 +15,8 @@ function restartAll(prepare?: (store: FakeStore) => void) {
   prepare?.(store);
   const restarts = defined(store.cluster().restarts, 'the nodes support graceful shutdown');
   const fault = restarts.inTurn(ORDER, 'stop');
-  const done = (): Promise<void> => clock.drive(defined(fault.done, 'a rolling restart finishes on its own'));
+  const done = (): Promise<void> =>
+    clock.drive(defined(fault.done, 'a rolling restart finishes on its own'));
   return { clock, store, fault, done };
 }
 

@@ -21,9 +21,15 @@ function steered(admin?: (store: FakeStore) => TargetAdmin, signal?: AbortSignal
     signal: signal ?? new AbortController().signal,
   });
   const change = (...voters: readonly string[]): Promise<AdminRequest> =>
-    clock.drive(defined(cluster.membership, 'the target supports membership changes').change(names(...voters)));
+    clock.drive(
+      defined(cluster.membership, 'the target supports membership changes').change(
+        names(...voters),
+      ),
+    );
   const transfer = (to: string): Promise<AdminRequest> =>
-    clock.drive(defined(cluster.leadership, 'the target supports leadership transfers').transfer(nodeId(to)));
+    clock.drive(
+      defined(cluster.leadership, 'the target supports leadership transfers').transfer(nodeId(to)),
+    );
   return { clock, store, cluster, change, transfer };
 }
 

@@ -58,9 +58,12 @@ test.each<[Name, string, boolean]>([
   ['consul', 'stale', false],
   ['zookeeper', 'sync', true],
   ['zookeeper', 'local', false],
-])('whether stale reads of %s in read mode %s require a deposed leader is %s', (name, readMode, needsOldLeader) => {
-  expect(TARGETS[name].promises({ readMode, settings: {} })).toMatchObject({ needsOldLeader });
-});
+])(
+  'whether stale reads of %s in read mode %s require a deposed leader is %s',
+  (name, readMode, needsOldLeader) => {
+    expect(TARGETS[name].promises({ readMode, settings: {} })).toMatchObject({ needsOldLeader });
+  },
+);
 
 test.each<[Name, string, string]>([
   ['redis', 'register', 'dirty-read lost-write'],

@@ -30,11 +30,14 @@ test.each([
   [['read', 'incr'], 'counter'],
   [['enqueue', 'dequeue'], 'queue'],
   [['txn'], 'txn'],
-])('a target that supports only %j defaults to the %s workload, with an explanation', (functions, name) => {
-  const { workload, workloadRemark } = fit(mine(...functions));
-  expect(workload.name).toBe(name);
-  expect(workloadRemark).toMatch(`using workload ${name},`);
-});
+])(
+  'a target that supports only %j defaults to the %s workload, with an explanation',
+  (functions, name) => {
+    const { workload, workloadRemark } = fit(mine(...functions));
+    expect(workload.name).toBe(name);
+    expect(workloadRemark).toMatch(`using workload ${name},`);
+  },
+);
 
 test("the default workload matches a model that the target's guarantee lists", () => {
   const all = ['read', 'write', 'cas', 'get', 'put', 'delete', 'append'];

@@ -46,7 +46,9 @@ export function misfit(
     return usageError({
       code: 'GONG-E147',
       what: `${target.name} does not support --workload ${workload.name}`,
-      why: `the workload needs ${missing.join(', ')}, but the target's clients support ` + `${target.functions.join(', ')}`,
+      why:
+        `the workload needs ${missing.join(', ')}, but the target's clients support ` +
+        `${target.functions.join(', ')}`,
       fix: `add ${missing.join(', ')} to the target, or choose another workload`,
     });
   }

@@ -45,7 +45,10 @@ describe.skipIf(!hasEngine)('clock faults in containers', () => {
 
   /** Returns the node's reported clock offset from this machine, rounded to hours. */
   async function hoursAhead(node: NodeId): Promise<number> {
-    const date = defined((await ask(node)).headers.get('date') ?? undefined, 'responses have a Date header');
+    const date = defined(
+      (await ask(node)).headers.get('date') ?? undefined,
+      'responses have a Date header',
+    );
     return Math.round((Date.parse(date) - Date.now()) / 1000 / HOUR_S) + 0;
   }
 

@@ -65,7 +65,9 @@ export class KeptDisks implements DiskControl {
     const spared = seen.find(({ error }) => (error === null) !== (trouble.type === 'slow'));
     if (spared !== undefined) {
       const what = spared.error === null ? 'writes succeed' : `writes fail: ${spared.error}`;
-      throw new Error(`the ${trouble.type} disk fault on ${spared.node} did not take effect: ${what}`);
+      throw new Error(
+        `the ${trouble.type} disk fault on ${spared.node} did not take effect: ${what}`,
+      );
     }
     return this.#fault(looks, healing.move());
   }

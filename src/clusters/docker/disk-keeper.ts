@@ -118,7 +118,9 @@ export class DiskKeeper {
         code: 'GONG-E250',
         what: 'could not create disks for disk faults',
         why: cause instanceof Error ? cause.message : String(cause),
-        fix: 'enable loop devices and ext4 on the Docker host (check with `losetup -f`), or ' + 'remove disk, power and damage from --nemesis',
+        fix:
+          'enable loop devices and ext4 on the Docker host (check with `losetup -f`), or ' +
+          'remove disk, power and damage from --nemesis',
         cause,
       });
     }

@@ -57,7 +57,10 @@ describe.skipIf(!hasEngine)('links between pods', () => {
     const { NetworkSettings } = await engineHere()
       .docker.getContainer(`${options.clusterId}-${to}`)
       .inspect();
-    const address = defined(NetworkSettings.Networks[options.clusterId], 'the pod is on the cluster network').IPAddress;
+    const address = defined(
+      NetworkSettings.Networks[options.clusterId],
+      'the pod is on the cluster network',
+    ).IPAddress;
     const script = `nc -w 1 ${address} ${CLIENT_PORT} </dev/null && echo connected`;
     const printed = await runInContainer(engineHere(), tools, script, {
       NetworkMode: `container:${options.clusterId}-${from}`,

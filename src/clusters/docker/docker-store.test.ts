@@ -77,7 +77,9 @@ describe.skipIf(!hasEngine)('the reference store in containers', () => {
     const membership = defined(cluster.membership, 'the target supports membership changes');
     // A single request may time out, so retry.
     const members = () =>
-      until(async () => defined(await membership.members(await leader()), 'the leader reports the members'));
+      until(async () =>
+        defined(await membership.members(await leader()), 'the leader reports the members'),
+      );
     const changed = await inject('membership', 'replace', { changes: [[n2, n3, n4]] });
     expect(await members()).toMatchObject({ voters: [n2, n3, n4] });
     await changed[Symbol.asyncDispose]();

@@ -40,19 +40,22 @@ test('a stopped Docker engine causes an infrastructure error that explains how t
   expect(error['fix']).toMatch(/start/);
 });
 
-test.runIf(process.getuid?.() === 0)('a Docker socket without access permission causes GONG-E202', async () => {
-  const socket = path.join(directory, 'locked.sock');
-  const server = createServer().listen(socket);
-  chmodSync(directory, 0o755);
-  chmodSync(socket, 0o600);
-  try {
-    const error = await failureIn({ DOCKER_HOST: `unix://${socket}` }, 65_534);
-    expect(error).toMatchObject({ kind: 'infrastructure', code: 'GONG-E202' });
-    expect(error['fix']).toContain('usermod');
-  } finally {
-    server.close();
-  }
-});
+test.runIf(process.getuid?.() === 0)(
+  'a Docker socket without access permission causes GONG-E202',
+  async () => {
+    const socket = path.join(directory, 'locked.sock');
+    const server = createServer().listen(socket);
+    chmodSync(directory, 0o755);
+    chmodSync(socket, 0o600);
+    try {
+      const error = await failureIn({ DOCKER_HOST: `unix://${socket}` }, 65_534);
+      expect(error).toMatchObject({ kind: 'infrastructure', code: 'GONG-E202' });
+      expect(error['fix']).toContain('usermod');
+    } finally {
+      server.close();
+    }
+  },
+);
 
 test('a server that is not Docker on the Docker socket causes GONG-E203', async () => {
   const socket = path.join(directory, 'other.sock');

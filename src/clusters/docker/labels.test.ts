@@ -24,9 +24,12 @@ test('the owner of labelled resources is dead after its process exits', async ()
   expect(isOwnerAlive(labels)).toBe(false);
 });
 
-test.runIf(process.platform === 'linux')('a reused pid with a different start time is not the owner of labelled resources', () => {
-  expect(isOwnerAlive({ ...labelsOf('r1'), [LABEL.pidStart]: '1' })).toBe(false);
-});
+test.runIf(process.platform === 'linux')(
+  'a reused pid with a different start time is not the owner of labelled resources',
+  () => {
+    expect(isOwnerAlive({ ...labelsOf('r1'), [LABEL.pidStart]: '1' })).toBe(false);
+  },
+);
 
 test("the owner's state is unknown for labels from another machine", () => {
   expect(isOwnerAlive({ ...labelsOf('r1'), [LABEL.home]: 'elsewhere' })).toBeUndefined();

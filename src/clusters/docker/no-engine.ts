@@ -32,7 +32,9 @@ export function noAnswer(tries: readonly Try[], why: string, cause?: unknown): U
   return new UserError({
     kind: 'infrastructure',
     code: 'GONG-E203',
-    what: `the server at ${tries.map(({ place }) => nameOf(place)).join(', ')} does not respond as ` + 'a Docker engine',
+    what:
+      `the server at ${tries.map(({ place }) => nameOf(place)).join(', ')} does not respond as ` +
+      'a Docker engine',
     why,
     fix: 'check that `docker version` shows a server; if not, wait for Docker to start or restart it',
     cause,

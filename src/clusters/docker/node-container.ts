@@ -84,7 +84,9 @@ export class NodeContainer {
     const ended: Promise<{ readonly StatusCode: number }> = container.wait();
     void ended.then(
       async ({ StatusCode }) => {
-        await withTimeLimit(log.ended, LOG_LIMIT_MS, 'the log stream did not close').catch(() => {});
+        await withTimeLimit(log.ended, LOG_LIMIT_MS, 'the log stream did not close').catch(
+          () => {},
+        );
         end(StatusCode);
       },
       // The engine stopped or the container was removed, so the exit status is unknown.

@@ -116,9 +116,12 @@ test.each([
   ['1.47', '1.24', '1.47'],
   ['1.55', '1.44', '1.52'],
   ['1.70', '1.60', '1.60'],
-])('an engine with maximum API version %s and minimum %s is called with version %s', (newest, oldest, spoken) => {
-  expect(versionFor({ newest, ...(oldest === undefined ? {} : { oldest }) })).toBe(spoken);
-});
+])(
+  'an engine with maximum API version %s and minimum %s is called with version %s',
+  (newest, oldest, spoken) => {
+    expect(versionFor({ newest, ...(oldest === undefined ? {} : { oldest }) })).toBe(spoken);
+  },
+);
 
 // These fake engines test only discovery and version negotiation.
 test.each([

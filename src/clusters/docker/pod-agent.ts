@@ -75,7 +75,11 @@ export class PodAgent {
     agent.#waiting.set(0, ready);
     await container.start();
     try {
-      await withTimeLimit(ready.promise, READY_LIMIT_MS, `the network agent of ${pod.node} did not become ready`);
+      await withTimeLimit(
+        ready.promise,
+        READY_LIMIT_MS,
+        `the network agent of ${pod.node} did not become ready`,
+      );
     } catch (cause) {
       const why = cause instanceof Error ? cause.message : String(cause);
       throw new Error(said === '' ? why : `${why}: ${said.trim()}`, { cause });

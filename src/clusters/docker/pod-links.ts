@@ -222,13 +222,15 @@ export class PodLinks {
 
   async #verifyCut(links: readonly Link[]): Promise<void> {
     const open = (await this.#reach(links, SILENCE_MS)).map(nameOf);
-    if (open.length > 0) throw new Error(`these links are still open after the cut: ${open.join(', ')}`);
+    if (open.length > 0)
+      throw new Error(`these links are still open after the cut: ${open.join(', ')}`);
   }
 
   async #verifyOpen(links: readonly Link[]): Promise<void> {
     const open = new Set((await this.#reach(links, HEAL_LIMIT_MS)).map(nameOf));
     const shut = links.map(nameOf).filter((name) => !open.has(name));
-    if (shut.length > 0) throw new Error(`these links do not accept connections: ${shut.join(', ')}`);
+    if (shut.length > 0)
+      throw new Error(`these links do not accept connections: ${shut.join(', ')}`);
   }
 
   /** Returns the links over which a test connection succeeds. */

@@ -33,7 +33,9 @@ test('freeSubnets never returns a subnet that is in use, for any start offset', 
   expect(free).toHaveLength(255);
   expect(free.some((one) => taken.some((other) => overlap(one, other)))).toBe(false);
   expect(free.map(formatSubnet)).toContain('198.19.6.0/24');
-  expect(formatSubnet(defined(freeSubnets([], 7)[0], 'all subnets are free'))).toBe('198.18.7.0/24');
+  expect(formatSubnet(defined(freeSubnets([], 7)[0], 'all subnets are free'))).toBe(
+    '198.18.7.0/24',
+  );
   expect(freeSubnets([subnet('198.18.0.0/15')], 0)).toEqual([]);
 });
 

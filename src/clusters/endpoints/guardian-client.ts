@@ -51,7 +51,10 @@ export class GuardianClient {
     this.#child.on('error', (error) => this.#lose(error.message));
     this.#child.on('exit', (code, signal) => {
       this.#exited.resolve();
-      const why = signal === null ? `the watchdog exited with code ${code}` : `the watchdog was killed by ${signal}`;
+      const why =
+        signal === null
+          ? `the watchdog exited with code ${code}`
+          : `the watchdog was killed by ${signal}`;
       // Messages, especially a script's pid, may arrive after the exit event.
       if (this.#child.connected) this.#child.once('disconnect', () => this.#lose(why));
       else this.#lose(why);

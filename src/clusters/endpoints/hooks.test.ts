@@ -265,18 +265,21 @@ test('a script that immediately kills the watchdog is killed too', async () => {
 test.each([
   ['while a fault is active', 'echo $$ > pid', 'start'],
   ['while a start script hangs', '[ $1 = heal ] && exit 0; echo $$ > pid; sleep 600', 'nothing'],
-])('the watchdog heals and leaves no process when the run is killed %s', async (_, body, waitsFor) => {
-  const scene = place(body);
-  const run = spawn(process.execPath, [FAKE_RUN, scene.script, scene.logFile, waitsFor], {
-    stdio: ['ignore', 'pipe', 'inherit'],
-  });
-  onTestFinished(() => void run.kill('SIGKILL'));
-  const [line] = await once(run.stdout, 'data');
-  await vi.waitFor(() => expect(scene.calls()).toEqual(['start 4711']), { timeout: 20_000 });
-  await vi.waitFor(() => expect(scene.read('pid')).not.toBe(''), { timeout: 20_000 });
-  const pid = Number(scene.read('pid'));
-  run.kill('SIGKILL');
-  await gone(Number(String(line)));
-  expect(scene.calls()).toEqual(['start 4711', 'heal']);
-  await gone(pid);
-});
+])(
+  'the watchdog heals and leaves no process when the run is killed %s',
+  async (_, body, waitsFor) => {
+    const scene = place(body);
+    const run = spawn(process.execPath, [FAKE_RUN, scene.script, scene.logFile, waitsFor], {
+      stdio: ['ignore', 'pipe', 'inherit'],
+    });
+    onTestFinished(() => void run.kill('SIGKILL'));
+    const [line] = await once(run.stdout, 'data');
+    await vi.waitFor(() => expect(scene.calls()).toEqual(['start 4711']), { timeout: 20_000 });
+    await vi.waitFor(() => expect(scene.read('pid')).not.toBe(''), { timeout: 20_000 });
+    const pid = Number(scene.read('pid'));
+    run.kill('SIGKILL');
+    await gone(Number(String(line)));
+    expect(scene.calls()).toEqual(['start 4711', 'heal']);
+    await gone(pid);
+  },
+);

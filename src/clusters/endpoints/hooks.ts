@@ -240,7 +240,9 @@ export class Hooks implements HookControl, AsyncDisposable {
       why: lastLine(call.output) ?? 'the script printed no output',
       fix: isHeal
         ? `the fault may still be active: run ${script} heal manually and check why it fails`
-        : `run ${script} ${words} ` + `manually${end.isTimedOut ? ', or pass a longer --hook-timeout' : ''}; Gong has ` + 'already called heal',
+        : `run ${script} ${words} ` +
+          `manually${end.isTimedOut ? ', or pass a longer --hook-timeout' : ''}; Gong has ` +
+          'already called heal',
       log: logFile,
     });
   }

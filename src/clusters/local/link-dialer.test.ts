@@ -80,7 +80,11 @@ test('a cut link accepts a SOCKS connection and holds its data until the heal', 
 test.each<[string, readonly Buffer[], string]>([
   ['an unknown user', [GREETING, Buffer.from('\x01\x02n9\x00', 'latin1')], '\x05\x02\x01\x01'],
   ['a client without a login', [Buffer.from([5, 1, 0])], '\x05\xff'],
-  ['a connection to the caller itself', [GREETING, LOGIN, connectTo(192, 0, 2, 1)], `${LOGGED_IN}\x05\x04`],
+  [
+    'a connection to the caller itself',
+    [GREETING, LOGIN, connectTo(192, 0, 2, 1)],
+    `${LOGGED_IN}\x05\x04`,
+  ],
   ['an unknown destination', [GREETING, LOGIN, connectTo(10, 0, 0, 1)], `${LOGGED_IN}\x05\x04`],
   ['another protocol', [Buffer.from('GET / HTTP/1.1\r\n\r\n')], ''],
 ])('the SOCKS proxy rejects %s and closes the connection', async (_, words, answer) => {

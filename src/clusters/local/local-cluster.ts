@@ -175,7 +175,11 @@ export class LocalCluster implements Cluster {
     // Another process may have taken a port while the node was down. Report that clearly.
     for (const port of [ports.clientPort, ports.peerPort]) {
       if (!(await hasListener(port))) continue;
-      throw await portInUse(port, this.#parts.layout, new Error(`another process is listening on ${HOST}:${port}`));
+      throw await portInUse(
+        port,
+        this.#parts.layout,
+        new Error(`another process is listening on ${HOST}:${port}`),
+      );
     }
     const spec = defined(this.#parts.specs.get(node), 'every node has a launch spec');
     const logFile = join(this.#parts.logDir, `${node}.log`);

@@ -20,5 +20,7 @@ test('a downgrade starts with the newer version', () => {
 });
 
 test('a target whose launch command ignores the version is rejected', () => {
-  expect(() => nodeCommands(() => specsOf(), CHANGE)).toThrow(expect.objectContaining({ code: 'GONG-E521' }) as Error);
+  expect(() => nodeCommands(() => specsOf(), CHANGE)).toThrow(
+    expect.objectContaining({ code: 'GONG-E521' }) as Error,
+  );
 });

@@ -145,7 +145,8 @@ export class NodeProcesses {
     running.isPaused = true;
     signalGroup(running, 'SIGSTOP');
     await this.#untilStopped(node, running, true);
-    if (this.#running.get(node) !== running) throw new Error(`${node} exited while it was being paused`);
+    if (this.#running.get(node) !== running)
+      throw new Error(`${node} exited while it was being paused`);
   }
 
   /** Sends SIGCONT and resolves when the process runs again. Has no effect if the node is down. */

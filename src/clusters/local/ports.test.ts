@@ -66,13 +66,16 @@ test('disposing of a port reservation releases it', async () => {
   expect(await isOurs()).toBe(false);
 });
 
-test.runIf(process.platform === 'linux')('the process that listens on a port is found through /proc', async () => {
-  await using claimed = await claimPorts(1);
-  const [port = 0] = claimed.ports;
-  expect([await hasListener(port), await describeHolder(port)]).toEqual([false, undefined]);
-  const server = createServer().listen(port, HOST);
-  onTestFinished(() => void server.close());
-  await once(server, 'listening');
-  expect(await hasListener(port)).toBe(true);
-  expect(await describeHolder(port)).toMatch(new RegExp(`^pid ${process.pid} \\(`));
-});
+test.runIf(process.platform === 'linux')(
+  'the process that listens on a port is found through /proc',
+  async () => {
+    await using claimed = await claimPorts(1);
+    const [port = 0] = claimed.ports;
+    expect([await hasListener(port), await describeHolder(port)]).toEqual([false, undefined]);
+    const server = createServer().listen(port, HOST);
+    onTestFinished(() => void server.close());
+    await once(server, 'listening');
+    expect(await hasListener(port)).toBe(true);
+    expect(await describeHolder(port)).toMatch(new RegExp(`^pid ${process.pid} \\(`));
+  },
+);

@@ -97,7 +97,11 @@ export class SupervisorClient implements AsyncDisposable {
   static async start(options: SupervisorOptions): Promise<SupervisorClient> {
     const client = new SupervisorClient(options);
     try {
-      await withTimeLimit(client.#ready.promise, READY_LIMIT_MS, 'the supervisor did not become ready');
+      await withTimeLimit(
+        client.#ready.promise,
+        READY_LIMIT_MS,
+        'the supervisor did not become ready',
+      );
       return client;
     } catch (error) {
       await client[Symbol.asyncDispose]();
@@ -159,14 +163,22 @@ export class SupervisorClient implements AsyncDisposable {
     this.#isEnding = true;
     try {
       await this.request({ type: 'stop', graceMs: STOP_GRACE_MS });
-      await withTimeLimit(this.#exited.promise, LAST_RESORT_LIMIT_MS, 'the supervisor did not exit');
+      await withTimeLimit(
+        this.#exited.promise,
+        LAST_RESORT_LIMIT_MS,
+        'the supervisor did not exit',
+      );
     } catch {
       // The supervisor is dead, hung or failed to stop a node, so kill the processes by pid.
       if (this.#exitText === undefined) this.#child.kill('SIGKILL');
     }
     await this.#killLeftovers();
     if (this.#child.pid !== undefined) {
-      await withTimeLimit(this.#exited.promise, LAST_RESORT_LIMIT_MS, 'the supervisor did not exit');
+      await withTimeLimit(
+        this.#exited.promise,
+        LAST_RESORT_LIMIT_MS,
+        'the supervisor did not exit',
+      );
     }
   }
 

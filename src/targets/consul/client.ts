@@ -95,7 +95,8 @@ class Requests {
   ): Promise<Attempted> {
     const read = await this.#api.entry(key, 'consistent', endMs);
     // Only the read failed, so the key was certainly not changed.
-    if ('error' in read) return { type: 'refused', error: `read before compare-and-set failed: ${read.error}` };
+    if ('error' in read)
+      return { type: 'refused', error: `read before compare-and-set failed: ${read.error}` };
     if (read.value !== from) return done(false);
     if (to === null)
       return from === null ? done(true) : this.#deleteVersion(key, read.modifyIndex, endMs);

@@ -36,7 +36,8 @@ export class Locks {
     // Any client may present a token, so read the key to find the token's session.
     const entry = await this.#api.entry(key, 'consistent', endMs);
     // Only a read was sent.
-    if ('error' in entry) return { type: 'refused', error: `could not check the token: ${entry.error}` };
+    if ('error' in entry)
+      return { type: 'refused', error: `could not check the token: ${entry.error}` };
     if (entry.holder?.lockIndex !== command.token) return done(false);
     const { session } = entry.holder;
     if (command.type === 'renew') return this.#renew(session, command.ttlMs, endMs);
@@ -49,7 +50,8 @@ export class Locks {
     if (created.type !== 'answer')
       return { type: 'refused', error: `could not create a session: ${created.error}` };
     const session = (parse(created.body) as { readonly ID?: unknown } | undefined)?.ID;
-    if (typeof session !== 'string') return { type: 'refused', error: 'the response contains no session id' };
+    if (typeof session !== 'string')
+      return { type: 'refused', error: 'the response contains no session id' };
 
     // Unlike `?acquire`, a transaction returns the token in the same step.
     const result = await this.#api.transact([{ Verb: 'lock', Key: key, Session: session }], endMs);

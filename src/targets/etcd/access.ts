@@ -39,7 +39,11 @@ export function headersOf({ tokens }: Access, url: string): Readonly<Record<stri
 function readUser({ user: name, passwordFile }: EtcdTunables): User | undefined {
   if (name === '') {
     if (passwordFile === '') return undefined;
-    throw refused('etcd.passwordFile requires etcd.user', 'a password needs a user name', NAME_BOTH);
+    throw refused(
+      'etcd.passwordFile requires etcd.user',
+      'a password needs a user name',
+      NAME_BOTH,
+    );
   }
   const password =
     passwordFile === ''
@@ -54,12 +58,14 @@ function readUser({ user: name, passwordFile }: EtcdTunables): User | undefined 
 }
 
 const NAME_BOTH =
-  'pass --set etcd.user=NAME, with the password in the environment variable ' + `${PASSWORD_VARIABLE} or in --set etcd.passwordFile=FILE`;
+  'pass --set etcd.user=NAME, with the password in the environment variable ' +
+  `${PASSWORD_VARIABLE} or in --set etcd.passwordFile=FILE`;
 
 function readTls({ cert, key, cacert }: EtcdTunables): tls.SecureContext | undefined {
   if (cert === '' && key === '' && cacert === '') return undefined;
   const fix =
-    'pass PEM files: --set etcd.cert=FILE --set etcd.key=FILE for the client, and --set ' + 'etcd.cacert=FILE for the CA of the nodes';
+    'pass PEM files: --set etcd.cert=FILE --set etcd.key=FILE for the client, and --set ' +
+    'etcd.cacert=FILE for the CA of the nodes';
   if ((cert === '') !== (key === '')) {
     throw refused('etcd.cert and etcd.key must be set together', 'one of them is missing', fix);
   }
@@ -69,7 +75,11 @@ function readTls({ cert, key, cacert }: EtcdTunables): tls.SecureContext | undef
     return tls.createSecureContext({ ...own, ...trusted });
   } catch (cause) {
     const why = cause instanceof Error ? cause.message : String(cause);
-    throw refused('etcd.cert, etcd.key and etcd.cacert are not a valid TLS configuration', why, fix);
+    throw refused(
+      'etcd.cert, etcd.key and etcd.cacert are not a valid TLS configuration',
+      why,
+      fix,
+    );
   }
 }
 
@@ -111,7 +121,8 @@ const REASONS: readonly { readonly says: RegExp; readonly why: string; readonly 
     says: /permission denied/,
     why: 'the user lacks a required permission',
     fix:
-      'grant read and write access to the key prefix gong-; some releases, such as 3.5.28 and ' + '3.6.0, report node status only to the role root',
+      'grant read and write access to the key prefix gong-; some releases, such as 3.5.28 and ' +
+      '3.6.0, report node status only to the role root',
   },
   {
     says: /CommonName of client/,

@@ -22,7 +22,8 @@ export function etcdAdmin(names: MemberNames, nodes: LaunchedNodes): Required<Ta
     async changeMembers(url, voters, timeoutNs) {
       await using gateway = new Gateway(url);
       const members = await membersOf(gateway, nodes, timeoutNs);
-      if (members === undefined) return { type: 'refused', error: 'the node did not return the member list' };
+      if (members === undefined)
+        return { type: 'refused', error: 'the node did not return the member list' };
       const step = nextStep(members, voters);
       switch (step.type) {
         case 'add': {

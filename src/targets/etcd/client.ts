@@ -47,7 +47,9 @@ function knownRequest(
   throw new UserError({
     kind: 'usage',
     code: 'GONG-E228',
-    what: `the etcd target does not support ${invocation.f} ${JSON.stringify(invocation.value)} ` + `with the model ${model}`,
+    what:
+      `the etcd target does not support ${invocation.f} ${JSON.stringify(invocation.value)} ` +
+      `with the model ${model}`,
     why: 'the model has no such operation, or etcd cannot perform it in one request',
     fix: 'choose a workload with other operations',
   });
@@ -66,7 +68,8 @@ async function attempt(
     const beganMs = performance.now();
     const granted = await gateway.ask('/v3/lease/grant', { TTL: leaseSeconds }, deadlineNs);
     // Even if the lease was granted, no key uses it and the operation was never sent.
-    if (granted.type !== 'answer') return { type: 'refused', error: `could not get a lease: ${granted.error}` };
+    if (granted.type !== 'answer')
+      return { type: 'refused', error: `could not get a lease: ${granted.error}` };
     lease = String(granted.answer['ID']);
     leftNs -= (performance.now() - beganMs) * 1e6;
     if (leftNs <= 0) return { type: 'refused', error: 'timed out while getting a lease' };
@@ -75,7 +78,10 @@ async function attempt(
   if (result.type !== 'answer') return result;
   const found = told(result.answer);
   if (found === undefined) {
-    return { type: 'refused', error: "not applied: the key's value is incompatible with the operation" };
+    return {
+      type: 'refused',
+      error: "not applied: the key's value is incompatible with the operation",
+    };
   }
   const { value, applied } = found;
   return { type: 'ok', value, applied, served: served(result.answer) };

@@ -27,7 +27,10 @@ const DEFINITE: ReadonlyMap<string, string> = new Map([
   ['etcdserver: requested lease not found', 'every member looks up the lease before any change'],
   // Returned by a follower that knows no leader, or by a leader that did not append the entry.
   ['raft proposal dropped', 'Raft neither appended nor forwarded the proposal'],
-  ['etcdserver: not leader', 'only the leader transfers leadership, and a follower does not forward the request'],
+  [
+    'etcdserver: not leader',
+    'only the leader transfers leadership, and a follower does not forward the request',
+  ],
   ['etcdserver: bad leader transferee', 'checked before any message is sent'],
   ['etcdserver: invalid auth token', 'checked before the request is proposed'],
   // All members reject the entry alike, because users and roles are replicated like keys.

@@ -112,6 +112,8 @@ export function requireEtcd(version?: string): Readonly<Record<string, string>> 
     what: 'etcd is not installed',
     why: 'there is no etcd in PATH',
     fix:
-      'run npx gong target fetch etcd, apt-get install etcd-server (Debian, Ubuntu) or brew ' + 'install etcd (macOS), or download a release from github.com/etcd-io/etcd; for an ' + 'existing cluster, pass --endpoints URL,…',
+      'run npx gong target fetch etcd, apt-get install etcd-server (Debian, Ubuntu) or brew ' +
+      'install etcd (macOS), or download a release from github.com/etcd-io/etcd; for an ' +
+      'existing cluster, pass --endpoints URL,…',
   });
 }

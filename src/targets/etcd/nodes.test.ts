@@ -112,17 +112,20 @@ describe.runIf(await present('etcd'))('a local etcd cluster of three members', (
   test.each([
     ['list-append', 'append', [[], [9, 10], [9, 10, 2]]],
     ['rw-transactions', 'w', [null, 10, 2]],
-  ])('a %s transaction can write a key twice and read its own writes', async (model, word, reads) => {
-    const write = (value: number): Json => [word, model, value];
-    const read = (value: Json = null): Json => ['r', model, value];
-    const twice = [write(9), write(10)];
-    expect(await told(model, 'txn', '', [read(), ...twice, read()])).toEqual([
-      read(reads[0]),
-      ...twice,
-      read(reads[1]),
-    ]);
-    expect(await told(model, 'txn', '', [write(2), read()])).toEqual([write(2), read(reads[2])]);
-  });
+  ])(
+    'a %s transaction can write a key twice and read its own writes',
+    async (model, word, reads) => {
+      const write = (value: number): Json => [word, model, value];
+      const read = (value: Json = null): Json => ['r', model, value];
+      const twice = [write(9), write(10)];
+      expect(await told(model, 'txn', '', [read(), ...twice, read()])).toEqual([
+        read(reads[0]),
+        ...twice,
+        read(reads[1]),
+      ]);
+      expect(await told(model, 'txn', '', [write(2), read()])).toEqual([write(2), read(reads[2])]);
+    },
+  );
 
   test('lists preserve order, sets hold distinct elements, and counters hold their sum', async () => {
     for (const element of [3, 1, 3, 2]) await told('append-list', 'append', 'l', element);

@@ -68,7 +68,9 @@ test('a cancelled or dropped watch resumes after the last event on the next wait
 
 test('waiting for a watch event ends at the deadline', async () => {
   const { watcher } = await telling([CREATED]);
-  expect(await watcher.until(2, 100 * MILLISECOND)).toBe('timed out waiting for an event of revision 2');
+  expect(await watcher.until(2, 100 * MILLISECOND)).toBe(
+    'timed out waiting for an event of revision 2',
+  );
 });
 
 test('the watcher reads compacted revisions from the store once and then resumes the watch', async () => {

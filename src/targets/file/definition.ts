@@ -79,7 +79,8 @@ export function asDefinition(file: string, exported: unknown): TargetDefinition 
     const value: unknown = Reflect.get(exported, member);
     if (value === undefined && isOptional) continue;
     if (value === undefined) throw badMember(file, member, `is missing (expected type: ${kind})`);
-    if (!isOfKind(value, kind)) throw badMember(file, member, `has the wrong type (expected: ${kind})`);
+    if (!isOfKind(value, kind))
+      throw badMember(file, member, `has the wrong type (expected: ${kind})`);
   }
   const known = MEMBERS.map(([member]): string => member);
   const unknown = Object.keys(exported).filter((name) => !known.includes(name));
@@ -101,7 +102,11 @@ function checkRoles(file: string, list: readonly unknown[]): void {
     throw badMember(file, 'roles', 'contains a duplicate name');
   }
   if (roles.filter(({ nodes }) => nodes === undefined).length !== 1) {
-    throw badMember(file, 'roles', 'must have exactly one role without a nodes count, which gets the remaining nodes');
+    throw badMember(
+      file,
+      'roles',
+      'must have exactly one role without a nodes count, which gets the remaining nodes',
+    );
   }
   if (roles.every(({ servesClients }) => servesClients === false)) {
     throw badMember(file, 'roles', 'has no role that serves clients');
@@ -175,7 +180,8 @@ export function findWeaknessProblem(promise: ConsistencyPromise): string | undef
     if (!isRecord(weakness)) return `${place} must be an object with allows and note`;
     const { allows: kinds, note, faults, needsOldLeader: _, ...rest } = weakness;
     const [unknown] = Object.keys(rest);
-    if (unknown !== undefined) return `${place}.${unknown} is not a known member (allows, note, faults)`;
+    if (unknown !== undefined)
+      return `${place}.${unknown} is not a known member (allows, note, faults)`;
     if (!areKinds(kinds)) return `${place}.allows ${MUST_BE_KINDS}`;
     if (!isOfKind(note, 'string')) return `${place}.note must be a string`;
     if (faults !== undefined && !isOfKind(faults, 'list of strings')) {

@@ -18,7 +18,10 @@ const changed = (answer: () => unknown) =>
 const transferred = (answer: () => unknown) =>
   guarded({ transferLeadership: answer }).transferLeadership?.('', nodeId('n1'), LIMIT_NS);
 
-test.each([['a membership change', changed] as const, ['a leadership transfer', transferred] as const])(
+test.each([
+  ['a membership change', changed] as const,
+  ['a leadership transfer', transferred] as const,
+])(
   "a target file's valid result for %s is passed on, and any other is an unknown outcome",
   async (_, ask) => {
     expect(await ask(async () => ({ type: 'done', more: 1 }))).toEqual({ type: 'done' });

@@ -72,14 +72,17 @@ test.each<[unknown, Invocation, RegExp]>([
   [{ type: 'ok', value: [new Date()] }, READ, /JSON value/],
   [{ type: 'ok', value: 6 }, WRITE, /value passed to write/],
   [{ type: 'ok' }, CAS, /applied/],
-])('the result %o of the operation %o is rejected with GONG-E145', async (answer, invocation, what) => {
-  await expect(answering(answer)(invocation)).rejects.toMatchObject({
-    name: 'UserError',
-    kind: 'usage',
-    code: 'GONG-E145',
-    message: expect.stringMatching(what),
-  });
-});
+])(
+  'the result %o of the operation %o is rejected with GONG-E145',
+  async (answer, invocation, what) => {
+    await expect(answering(answer)(invocation)).rejects.toMatchObject({
+      name: 'UserError',
+      kind: 'usage',
+      code: 'GONG-E145',
+      message: expect.stringMatching(what),
+    });
+  },
+);
 
 test('a number that is read back as a string is a target error, not a violation', async () => {
   const { target } = targetWith({
@@ -308,7 +311,10 @@ test('a transaction whose condition did not hold is recorded as not applied', as
   });
 });
 
-test.each(['acquire', 'renew', 'release'])('a declined %s is recorded as not applied', async (f) => {
-  const refusing = answering({ type: 'ok', value: null, applied: false });
-  expect(await refusing({ f, key: 'k', value: null })).toMatchObject({ applied: false });
-});
+test.each(['acquire', 'renew', 'release'])(
+  'a declined %s is recorded as not applied',
+  async (f) => {
+    const refusing = answering({ type: 'ok', value: null, applied: false });
+    expect(await refusing({ f, key: 'k', value: null })).toMatchObject({ applied: false });
+  },
+);

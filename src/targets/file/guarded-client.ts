@@ -137,8 +137,7 @@ export class GuardedClient implements Client {
     if (applied === false && REFUSABLE.includes(invocation.f))
       return { type, value, applied, ...served };
     if (invocation.f !== 'cas') return { type, value, ...served };
-    if (typeof applied !== 'boolean')
-      throw bad('must include applied: true or applied: false');
+    if (typeof applied !== 'boolean') throw bad('must include applied: true or applied: false');
     return { type, value, ...(applied ? {} : { applied }), ...served };
   }
 
@@ -153,8 +152,7 @@ export class GuardedClient implements Client {
     }
     if (answer['value'] === undefined && asked !== null) return asked;
     const value = readValue(answer['value']);
-    if (value === undefined)
-      throw bad('must have a JSON value; use null for an absent key');
+    if (value === undefined) throw bad('must have a JSON value; use null for an absent key');
     const stranger = this.#written.stranger(value);
     if (stranger !== undefined) {
       throw bad(`has a ${stranger} value, but no ${stranger} was ever written`);

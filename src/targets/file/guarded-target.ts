@@ -206,7 +206,8 @@ async function probe(
   if (hasLeader && !isOutsideElections && (read.role === undefined || read.term === undefined)) {
     return {
       failure:
-        `the probe returned ${oneLine(shown(status))}, but with hasLeader it must return a ` + `role (${ROLES.join(', ')}) and a term (a number)`,
+        `the probe returned ${oneLine(shown(status))}, but with hasLeader it must return a ` +
+        `role (${ROLES.join(', ')}) and a term (a number)`,
     };
   }
   return read;

@@ -50,7 +50,8 @@ function required(what: string, text: string, places: Places): string {
     what: `cannot start the nodes: ${text} does not exist`,
     why: path.isAbsolute(text)
       ? `the target's launch function returned this path as ${what}`
-      : `the ${what} from the target's launch function exists neither in ${places.here} nor in ` + `${places.folder}`,
+      : `the ${what} from the target's launch function exists neither in ${places.here} nor in ` +
+        `${places.folder}`,
     fix: `correct ${what} in the target file`,
   });
 }

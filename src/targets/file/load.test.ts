@@ -74,18 +74,41 @@ test.each<[string, string, string, RegExp]>([
   ['a missing target export', 'export const goal = 1;', 'GONG-E142', /exports no target/],
   ['nothing', '', 'GONG-E142', /exports no target/],
   ['null', 'export const target = null;', 'GONG-E143', /target is null/],
-  ['a missing connect', `export const target = { ${literal({ connect: '' })} };`, 'GONG-E143', /connect/],
-  ['an invalid probe', `export const target = { ${literal({ probe: '3' })} };`, 'GONG-E143', /probe/],
-  ['an empty functions list', `${AS_DEFAULT} { ${literal({ functions: '[]' })} };`, 'GONG-E143', /functions/],
-  ['a misspelled member', `${AS_DEFAULT} { ${literal({ lunch: '() => {}' })} };`, 'GONG-E143', /lunch/],
-])('%s in a target file is a usage error that names the file or member', async (_, source, code, what) => {
-  await expect(load(source)).rejects.toMatchObject({
-    name: 'UserError',
-    kind: 'usage',
-    code,
-    message: expect.stringMatching(what),
-  });
-});
+  [
+    'a missing connect',
+    `export const target = { ${literal({ connect: '' })} };`,
+    'GONG-E143',
+    /connect/,
+  ],
+  [
+    'an invalid probe',
+    `export const target = { ${literal({ probe: '3' })} };`,
+    'GONG-E143',
+    /probe/,
+  ],
+  [
+    'an empty functions list',
+    `${AS_DEFAULT} { ${literal({ functions: '[]' })} };`,
+    'GONG-E143',
+    /functions/,
+  ],
+  [
+    'a misspelled member',
+    `${AS_DEFAULT} { ${literal({ lunch: '() => {}' })} };`,
+    'GONG-E143',
+    /lunch/,
+  ],
+])(
+  '%s in a target file is a usage error that names the file or member',
+  async (_, source, code, what) => {
+    await expect(load(source)).rejects.toMatchObject({
+      name: 'UserError',
+      kind: 'usage',
+      code,
+      message: expect.stringMatching(what),
+    });
+  },
+);
 
 test.each([
   [{ roles: `'pd'` }, 'roles has the wrong type'],

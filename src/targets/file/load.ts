@@ -36,7 +36,10 @@ export async function loadTargetFile(word: string): Promise<LoadedTarget> {
   const file = path.resolve(word);
   const found = statSync(file, { throwIfNoEntry: false });
   if (found?.isFile() !== true) {
-    const why = found === undefined ? 'the file does not exist (relative to the working directory)' : 'the path is not a file';
+    const why =
+      found === undefined
+        ? 'the file does not exist (relative to the working directory)'
+        : 'the path is not a file';
     throw notLoaded(word, why, 'pass a file that exports a target');
   }
   const code = new UserCode(word);

@@ -139,13 +139,13 @@ export class Connection implements AsyncDisposable {
       // Unsolicited data must not be taken for the response to the next request.
       if (this.#asked === undefined) return this.#lose('unsolicited response');
       const parsed = parser.execute(chunk);
-      if (parsed instanceof Error && isCurrent()) this.#lose(`invalid HTTP response: ${parsed.message}`);
+      if (parsed instanceof Error && isCurrent())
+        this.#lose(`invalid HTTP response: ${parsed.message}`);
     });
     socket.on('end', () => {
       // A response without a length ends when the connection closes.
       if (isCurrent()) parser.finish();
-      if (isCurrent())
-        this.#lose('the server closed the connection', { isClosedByServer: true });
+      if (isCurrent()) this.#lose('the server closed the connection', { isClosedByServer: true });
     });
     socket.on('error', (error) => {
       if (isCurrent()) this.#lose(reasonOf(error));

@@ -75,9 +75,7 @@ test("the base URL's path is prepended to each request path", async () => {
     await client.request(GET, IN_TIME);
   }
   expect(paths).toEqual(['/x', '/x', '/api/v1/x', '/api/v1/x']);
-  expect(() => new HttpClient('redis://127.0.0.1:1')).toThrow(
-    'redis://127.0.0.1:1',
-  );
+  expect(() => new HttpClient('redis://127.0.0.1:1')).toThrow('redis://127.0.0.1:1');
 });
 
 test('a refused connection to a host name reports the system error', async () => {

@@ -154,7 +154,9 @@ function crashWeaknesses(servers: ServerSettings): readonly Weakness[] {
 
 function remarksOnGalera({ isolation }: Tunables, isLaunched: boolean): readonly string[] {
   const weak =
-    'Galera guarantees serializable only within one node, so transactions are checked as ' + 'read-committed. For a stronger test, pass --isolation repeatable-read --set ' + 'mariadb.snapshotIsolation=true';
+    'Galera guarantees serializable only within one node, so transactions are checked as ' +
+    'read-committed. For a stronger test, pass --isolation repeatable-read --set ' +
+    'mariadb.snapshotIsolation=true';
   const open =
     'Galera runs as root, and other users of this machine can connect to its loopback ports without a password';
   return [

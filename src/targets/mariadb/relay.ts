@@ -39,7 +39,8 @@ export async function startRelay(plan: RelayPlan): Promise<void> {
 
 async function join({ own, others, port, proxy }: RelayPlan, socket: Socket): Promise<void> {
   const caller = others.find(({ listens }) => listens === socket.remoteAddress);
-  if (caller === undefined) throw new Error(`${socket.remoteAddress} is not the address of another node`);
+  if (caller === undefined)
+    throw new Error(`${socket.remoteAddress} is not the address of another node`);
   const inward = await throughLink({ proxy, proxyHost: own.proxyHost }, caller.name);
   forward(socket, inward);
   const outward = await throughLink({ proxy, proxyHost: caller.proxyHost }, own.name);

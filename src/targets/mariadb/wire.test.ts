@@ -61,15 +61,21 @@ async function logIn(host: string): Promise<{ error: unknown; hasSentLogin: bool
   return { error, hasSentLogin };
 }
 
-test.each(['127.0.0.1', 'n1'])('the MySQL client accepts a TLS certificate that is valid for %s', async (host) => {
-  expect(await logIn(host)).toEqual({ error: undefined, hasSentLogin: true });
-});
+test.each(['127.0.0.1', 'n1'])(
+  'the MySQL client accepts a TLS certificate that is valid for %s',
+  async (host) => {
+    expect(await logIn(host)).toEqual({ error: undefined, hasSentLogin: true });
+  },
+);
 
 test.each([
   ['127.0.0.2', 'IP: 127.0.0.2 is not in'],
   ['n2', 'Host: n2. is not in'],
-])('the MySQL client rejects a TLS certificate for host %s before it sends the password', async (host, message) => {
-  const { error, hasSentLogin } = await logIn(host);
-  expect(String(error)).toContain(message);
-  expect(hasSentLogin).toBe(false);
-});
+])(
+  'the MySQL client rejects a TLS certificate for host %s before it sends the password',
+  async (host, message) => {
+    const { error, hasSentLogin } = await logIn(host);
+    expect(String(error)).toContain(message);
+    expect(hasSentLogin).toBe(false);
+  },
+);

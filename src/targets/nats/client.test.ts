@@ -98,11 +98,14 @@ test.each<[string, Answer, object]>([
   ['confirms the revision', json({ seq: 18 }), { type: 'ok', applied: false }],
   ['has a later revision', error(10_071), { type: 'fail' }],
   ['does not respond', drop, { type: 'fail' }],
-])('a compare-and-set mismatch counts only if the revision is confirmed: the stream %s', async (_, answer, completion) => {
-  const server = await serving(stored(17, '3'), answer);
-  expect(await clientOf(server)('cas', [1, 2])).toMatchObject(completion);
-  expect(server.seen.join('')).toContain('Nats-Expected-Last-Subject-Sequence: 17\r\n\r\n3\r\n');
-});
+])(
+  'a compare-and-set mismatch counts only if the revision is confirmed: the stream %s',
+  async (_, answer, completion) => {
+    const server = await serving(stored(17, '3'), answer);
+    expect(await clientOf(server)('cas', [1, 2])).toMatchObject(completion);
+    expect(server.seen.join('')).toContain('Nats-Expected-Last-Subject-Sequence: 17\r\n\r\n3\r\n');
+  },
+);
 
 test('a read treats only a "not found" error as an absent key', async () => {
   const fromLeader = clientOf(await serving(error(10_037), error(10_059)));
@@ -139,5 +142,7 @@ test('the probe does not recreate a stream that has disappeared', async () => {
 });
 
 test('the nats target rejects any setting', () => {
-  expect(() => makeNatsTarget().resolveSettings({ 'nats.x': '1' })).toThrow(expect.objectContaining({ code: 'GONG-E440' }) as Error);
+  expect(() => makeNatsTarget().resolveSettings({ 'nats.x': '1' })).toThrow(
+    expect.objectContaining({ code: 'GONG-E440' }) as Error,
+  );
 });

@@ -25,13 +25,16 @@ async function judged(
   return result;
 }
 
-test.each(BROKEN)('the planted store $name violates $promises with the anomaly $anomaly', async (store) => {
-  const { name, workload, promises, anomaly } = store;
-  for (const seed of ['1', '2']) {
-    const { anomalies } = await judged({ store: name, workload, seed }, promises);
-    expect(anomalies.filter((its) => !its.isAllowed).map((its) => its.name)).toContain(anomaly);
-  }
-});
+test.each(BROKEN)(
+  'the planted store $name violates $promises with the anomaly $anomaly',
+  async (store) => {
+    const { name, workload, promises, anomaly } = store;
+    for (const seed of ['1', '2']) {
+      const { anomalies } = await judged({ store: name, workload, seed }, promises);
+      expect(anomalies.filter((its) => !its.isAllowed).map((its) => its.name)).toContain(anomaly);
+    }
+  },
+);
 
 test.each([
   ['txn-none', 'strict-serializable'],

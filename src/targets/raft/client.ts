@@ -44,7 +44,9 @@ function knownCall(model: string, invocation: Invocation): Call {
   throw new UserError({
     kind: 'usage',
     code: 'GONG-E054',
-    what: `the raft target does not support ${invocation.f} ${JSON.stringify(invocation.value)} ` + `with the model ${model}`,
+    what:
+      `the raft target does not support ${invocation.f} ${JSON.stringify(invocation.value)} ` +
+      `with the model ${model}`,
     why: 'the model has no such operation, or the value is invalid for it',
     fix: 'choose a workload with other operations',
   });
@@ -55,7 +57,10 @@ function attemptedOf(call: Call, result: Exchange): Attempted {
   if (result.type === 'maybe-sent') return { type: 'unknown', error: result.error };
   const answer = objectOf(result.body);
   if (answer === undefined) {
-    return { type: 'unknown', error: `status ${result.status} with a body that is not a JSON object` };
+    return {
+      type: 'unknown',
+      error: `status ${result.status} with a body that is not a JSON object`,
+    };
   }
   if (result.status !== 200) {
     const error = `${result.status} ${JSON.stringify(answer['error'] ?? null)}`;

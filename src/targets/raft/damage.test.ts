@@ -107,7 +107,10 @@ async function write(cluster: Cluster, value: number): Promise<void> {
 test('a local node refuses a damaged log, tolerates a damaged snapshot, and recovers after the heal', () =>
   refusesOrRepairs(false));
 
-test.runIf(hasEngine)('a containerized node refuses a damaged log, tolerates a damaged snapshot, and recovers', () => refusesOrRepairs(true));
+test.runIf(hasEngine)(
+  'a containerized node refuses a damaged log, tolerates a damaged snapshot, and recovers',
+  () => refusesOrRepairs(true),
+);
 
 async function refusesOrRepairs(isInContainers: boolean): Promise<void> {
   const { cluster, processes, exits, log } = await launch(isInContainers);

@@ -33,7 +33,10 @@ test.runIf(hasEngine)(
     const leaderOf = async (nodes: readonly NodeId[]): Promise<NodeId> => {
       return vi.waitFor(async () => {
         const all = await Promise.all(nodes.map((node) => target.probe(cluster.url(node), SECOND)));
-        return defined(nodes[all.findIndex((one) => one?.role === 'leader')], 'a node is the leader');
+        return defined(
+          nodes[all.findIndex((one) => one?.role === 'leader')],
+          'a node is the leader',
+        );
       }, PATIENCE);
     };
     const ask = async (
@@ -64,7 +67,9 @@ test.runIf(hasEngine)(
       { from: old, to: other },
       { from: other, to: old },
     ]);
-    const cut = await defined(cluster.links, 'the cluster was launched with link faults').cut(links);
+    const cut = await defined(cluster.links, 'the cluster was launched with link faults').cut(
+      links,
+    );
     const clocks = defined(cluster.clocks, 'the cluster was launched with clock faults');
     await using _back = await clocks.jump([old], -3600 * SECOND);
     await write(await leaderOf(others), 2);

@@ -36,9 +36,12 @@ test.each<[string, string, Json, string]>([
     'POST /txn {"compares":[{"key":"a/b/x","is":"=","value":"1"}],' +
       '"success":[{"type":"get","key":"a/b/y"}],"failure":[]}',
   ],
-])('the %s operation %s with value %j maps to the expected HTTP request', (model, f, value, request) => {
-  expect(asked(model, f, value)).toBe(request);
-});
+])(
+  'the %s operation %s with value %j maps to the expected HTTP request',
+  (model, f, value, request) => {
+    expect(asked(model, f, value)).toBe(request);
+  },
+);
 
 test('a session write carries its sequence number and acknowledges all earlier responses', () => {
   const command = { type: 'delete', key: 'k' } as const;

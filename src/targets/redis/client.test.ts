@@ -86,14 +86,20 @@ test.each([
   // The write was applied, whatever error the WAIT returns.
   ['info', ['-LOADING\r\n']],
   ['info', []],
-])('a write completes as %s when its WAIT for two replicas gets the replies %j', async (type, answers) => {
-  const server = await answering('+OK\r\n', ...answers);
-  const options = { readMode: 'primary', model: 'register', inSessions: false };
-  await using client = makeRedisTarget('redis', { 'redis.wait': '2' }).connect(server.url, options);
-  expect(await client.invoke(WRITE, IN_TIME)).toMatchObject({ type });
-  expect(server.seen[1]).toContain('WAIT\r\n$1\r\n2\r\n');
-  expect([server.seen.length, server.accepted()]).toEqual([2, 1]);
-});
+])(
+  'a write completes as %s when its WAIT for two replicas gets the replies %j',
+  async (type, answers) => {
+    const server = await answering('+OK\r\n', ...answers);
+    const options = { readMode: 'primary', model: 'register', inSessions: false };
+    await using client = makeRedisTarget('redis', { 'redis.wait': '2' }).connect(
+      server.url,
+      options,
+    );
+    expect(await client.invoke(WRITE, IN_TIME)).toMatchObject({ type });
+    expect(server.seen[1]).toContain('WAIT\r\n$1\r\n2\r\n');
+    expect([server.seen.length, server.accepted()]).toEqual([2, 1]);
+  },
+);
 
 test('a RESP array is parsed only once all of its elements have arrived', () => {
   const whole = Buffer.from('*2\r\n$2\r\nip\r\n:7\r\n');

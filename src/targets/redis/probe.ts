@@ -37,7 +37,9 @@ export class Prober {
     if (typeof text !== 'string') return undefined;
     const info = fieldsOf(text.split('\r\n').flatMap((line) => `${line}:`.split(':', 2)));
     if (!info.has('role') && this.#names.size === 0)
-      return { failure: 'the endpoint is a Sentinel, which holds no data; pass the servers instead' };
+      return {
+        failure: 'the endpoint is a Sentinel, which holds no data; pass the servers instead',
+      };
     const status = await (info.has('role') ? this.#ofServer(info, ask) : this.#ofSentinel(ask));
     return (
       status && { ...status, version: info.get('valkey_version') ?? info.get('redis_version') }

@@ -78,7 +78,8 @@ export function directAddress(peerPort: number): Place {
 export async function startRelay(plan: RelayPlan): Promise<void> {
   await relay(plan.announced, async (socket) => {
     const caller = plan.callers[socket.remoteAddress ?? ''];
-    if (caller === undefined) throw new Error(`${socket.remoteAddress} is not the address of a node`);
+    if (caller === undefined)
+      throw new Error(`${socket.remoteAddress} is not the address of a node`);
     return caller === plan.node ? open(plan.server) : throughLink(plan, caller);
   });
   await relay(plan.behindLinks, () => open(plan.server));
@@ -96,7 +97,8 @@ export async function throughLink(
     await ask(socket, [1, user.length, ...user, 1, 0x67], 2);
     const host = proxyHost.split('.').map(Number);
     const answer = await ask(socket, [5, 1, 0, 1, ...host, 0, 1], 10);
-    if (answer[1] !== 0) throw new Error(`the SOCKS proxy refused the connection with code ${answer[1]}`);
+    if (answer[1] !== 0)
+      throw new Error(`the SOCKS proxy refused the connection with code ${answer[1]}`);
     return socket;
   } catch (error) {
     socket.destroy();

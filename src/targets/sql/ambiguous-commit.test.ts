@@ -35,10 +35,13 @@ describe('SQLSTATE 40001', () => {
     ['INSERT', WRITE, EXPIRED, undefined, 'info'],
     ['INSERT', APPEND, EXPIRED, undefined, 'fail'],
     ['COMMIT', APPEND, CONFLICT, undefined, 'fail'],
-  ])('a YugabyteDB error at %s of %j with message "%s" and detail %s completes as %s', async (word, op, text, detail, type) => {
-    failAt(word, text, detail);
-    expect(await invoke(makeYugabyteTarget(), op)).toBe(type);
-  });
+  ])(
+    'a YugabyteDB error at %s of %j with message "%s" and detail %s completes as %s',
+    async (word, op, text, detail, type) => {
+      failAt(word, text, detail);
+      expect(await invoke(makeYugabyteTarget(), op)).toBe(type);
+    },
+  );
 
   test('a PostgreSQL or CockroachDB serialization failure proves a rollback, whatever its message', async () => {
     failAt('COMMIT', EXPIRED);
@@ -72,12 +75,15 @@ describe.each(['sync-wait', 'local'])('MariaDB error 1213 in read mode %s', (rea
     ['is outside the primary component', () => undefined, 'info'],
     ['cannot reach its group', throwError(1205), 'info'],
     ['closes the connection', throwError(-104), 'info'],
-  ])('a deadlock at commit is classified by the view of a Galera node that %s', async (_, readViewId, type) => {
-    failCommit('1', readViewId);
-    expect(await invoke(makeMariadbTarget(), APPEND, readMode)).toBe(type);
-    failCommit('1', readViewId, 'INSERT');
-    expect(await invoke(makeMariadbTarget(), WRITE, readMode)).toBe(type);
-  });
+  ])(
+    'a deadlock at commit is classified by the view of a Galera node that %s',
+    async (_, readViewId, type) => {
+      failCommit('1', readViewId);
+      expect(await invoke(makeMariadbTarget(), APPEND, readMode)).toBe(type);
+      failCommit('1', readViewId, 'INSERT');
+      expect(await invoke(makeMariadbTarget(), WRITE, readMode)).toBe(type);
+    },
+  );
 
   test("the rollback check restores the session's read mode", async () => {
     const session = failCommit('1', () => '3');

@@ -135,11 +135,14 @@ function testOperations(its: Running): void {
     expect(await its.ask(n1, read('b'))).toMatchObject({ value: null });
   });
 
-  test.each(['root', 'postgres'])('a login as user %s is rejected with a usage error', async (user) => {
-    const url = its.cluster().url(n1);
-    const target = its.target.configured?.({ [`${its.target.name}.user`]: user }, [url]);
-    await expect(target?.probe(url, IN_TIME)).rejects.toMatchObject({ code: 'GONG-E467' });
-  });
+  test.each(['root', 'postgres'])(
+    'a login as user %s is rejected with a usage error',
+    async (user) => {
+      const url = its.cluster().url(n1);
+      const target = its.target.configured?.({ [`${its.target.name}.user`]: user }, [url]);
+      await expect(target?.probe(url, IN_TIME)).rejects.toMatchObject({ code: 'GONG-E467' });
+    },
+  );
 }
 
 function testDrops(its: Running): void {
@@ -148,28 +151,31 @@ function testDrops(its: Running): void {
     ['before', 'COMMIT', 'info', 0, [1]],
     ['during', 'COMMIT', 'info', 3, [1]],
     ['after', 'COMMIT', 'ok', Infinity, [1]],
-  ])('a connection that drops %s the response to %s completes as %s', async (when, word, type, bytes, list) => {
-    await using proxy = await startRudeServer((socket) => {
-      const server = connect(Number(new URL(its.cluster().url(n1)).port), '127.0.0.1');
-      let isDue = false;
-      socket.on('data', (chunk: Buffer) => (isDue ||= chunk.includes(word))).pipe(server);
-      socket.on('close', () => server.destroy());
-      server.on('error', () => socket.destroy());
-      server.on('data', (chunk: Buffer) =>
-        isDue ? socket.end(chunk.subarray(0, bytes)) : socket.write(chunk),
-      );
-    });
-    const key = `${when} ${type}`;
-    await using client = its.clientOf(proxy.url, 'list-append');
-    expect(await client.invoke(txn(['append', key, 1]), IN_TIME)).toMatchObject({ type });
-    await proxy.idle();
-    expect(proxy.accepted()).toBe(1);
-    expect(await its.ask(n1, txn(['r', key, null]), 'list-append')).toMatchObject({
-      value: [['r', key, list]],
-    });
-    await client.invoke(txn(), IN_TIME);
-    expect(proxy.accepted(), 'the next operation reconnects').toBe(2);
-  });
+  ])(
+    'a connection that drops %s the response to %s completes as %s',
+    async (when, word, type, bytes, list) => {
+      await using proxy = await startRudeServer((socket) => {
+        const server = connect(Number(new URL(its.cluster().url(n1)).port), '127.0.0.1');
+        let isDue = false;
+        socket.on('data', (chunk: Buffer) => (isDue ||= chunk.includes(word))).pipe(server);
+        socket.on('close', () => server.destroy());
+        server.on('error', () => socket.destroy());
+        server.on('data', (chunk: Buffer) =>
+          isDue ? socket.end(chunk.subarray(0, bytes)) : socket.write(chunk),
+        );
+      });
+      const key = `${when} ${type}`;
+      await using client = its.clientOf(proxy.url, 'list-append');
+      expect(await client.invoke(txn(['append', key, 1]), IN_TIME)).toMatchObject({ type });
+      await proxy.idle();
+      expect(proxy.accepted()).toBe(1);
+      expect(await its.ask(n1, txn(['r', key, null]), 'list-append')).toMatchObject({
+        value: [['r', key, list]],
+      });
+      await client.invoke(txn(), IN_TIME);
+      expect(proxy.accepted(), 'the next operation reconnects').toBe(2);
+    },
+  );
 }
 
 function testKill(its: Running): void {

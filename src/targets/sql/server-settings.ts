@@ -81,6 +81,8 @@ export function loginDenied(
     what: `${url} denied access for the configured user or database`,
     why,
     fix:
-      `pass a user who may create tables: --set ${name}.user=NAME --set ` + `${name}.database=NAME, with the password in the environment variable ` + `${wire.passwordVariable}`,
+      `pass a user who may create tables: --set ${name}.user=NAME --set ` +
+      `${name}.database=NAME, with the password in the environment variable ` +
+      `${wire.passwordVariable}`,
   });
 }

@@ -231,6 +231,8 @@ function requireAddressOnly({ name, wire }: SqlSystem, url: string): void {
     code: 'GONG-E484',
     what: `the endpoint ${host} has a path or a query`,
     why: 'Gong would ignore the path and query, but save them in the run directory',
-    fix: `pass only host and port; use --set ${name}.database=NAME, --set ${name}.tls=true and ` + `${wire.passwordVariable}`,
+    fix:
+      `pass only host and port; use --set ${name}.database=NAME, --set ${name}.tls=true and ` +
+      `${wire.passwordVariable}`,
   });
 }

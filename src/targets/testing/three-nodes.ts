@@ -53,7 +53,12 @@ export class ThreeNodes implements AsyncDisposable {
       expect(all.map((one) => one.term)).toEqual(nodes.map(() => term));
       const followers = nodes.toSpliced(at, 1);
       const follower = defined(followers[0], 'a node is a follower');
-      return { leader: defined(nodes[at], 'the leader is one of the nodes'), follower, followers, term };
+      return {
+        leader: defined(nodes[at], 'the leader is one of the nodes'),
+        follower,
+        followers,
+        term,
+      };
     });
   }
 
@@ -86,7 +91,11 @@ export class ThreeNodes implements AsyncDisposable {
       await this.settled();
       try {
         return await steps(async (f, value) => {
-          const completion = await operate(defined(nodes[turn++ % 3], 'the cluster has three nodes'), f, value);
+          const completion = await operate(
+            defined(nodes[turn++ % 3], 'the cluster has three nodes'),
+            f,
+            value,
+          );
           ended.push(completion);
           expect(completion).toMatchObject({ type: 'ok' });
           return completion;

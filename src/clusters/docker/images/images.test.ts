@@ -233,20 +233,24 @@ describe.skipIf(!hasEngine)('with a Docker engine', () => {
     },
   );
 
-  test('a build from official images reports an unreachable registry as the reason for its failure', { timeout: BUILD_MS_MAX }, async () => {
-    const inputs = {
-      name: 'reaper',
-      tag: 'gong-test/none:1',
-      programs: new Map<string, string>(),
-    } as const;
-    const why = await buildFromOfficial(
-      engineHere(),
-      { ...inputs, recipe: RECIPES.reaper },
-      { scratch },
-      (image) => `127.0.0.1:1/${image}`,
-    );
-    expect(why).toMatch(/connection refused/);
-  });
+  test(
+    'a build from official images reports an unreachable registry as the reason for its failure',
+    { timeout: BUILD_MS_MAX },
+    async () => {
+      const inputs = {
+        name: 'reaper',
+        tag: 'gong-test/none:1',
+        programs: new Map<string, string>(),
+      } as const;
+      const why = await buildFromOfficial(
+        engineHere(),
+        { ...inputs, recipe: RECIPES.reaper },
+        { scratch },
+        (image) => `127.0.0.1:1/${image}`,
+      );
+      expect(why).toMatch(/connection refused/);
+    },
+  );
 
   test(
     'the raft image contains this Node version, the reference node and libfaketime',

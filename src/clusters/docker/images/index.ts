@@ -116,7 +116,8 @@ async function make(engine: Engine, name: ImageName, options: EnsureOptions): Pr
     await rm(scratch, { recursive: true, force: true });
   }
   const made = await idOf(engine, tag);
-  if (made === undefined) throw new Error(`image ${tag} is missing from Docker after a successful build`);
+  if (made === undefined)
+    throw new Error(`image ${tag} is missing from Docker after a successful build`);
   if (before !== undefined && before !== made) {
     // The old image has lost its tag. Docker keeps it if a container still uses it.
     await engine.docker
@@ -140,7 +141,9 @@ async function build(engine: Engine, inputs: Inputs, site: BuildSite): Promise<v
         fix: 'check that `docker pull busybox` works, or omit --from official',
       });
     }
-    site.onProgress?.(`${inputs.name}: building from packages, because official images are unavailable: ${why}`);
+    site.onProgress?.(
+      `${inputs.name}: building from packages, because official images are unavailable: ${why}`,
+    );
   }
   site.signal?.throwIfAborted();
   await buildFromPackages(engine, inputs, site);

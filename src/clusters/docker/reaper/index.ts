@@ -68,7 +68,8 @@ export async function startReaper(engine: Engine, runId: string): Promise<AsyncD
       why: cause instanceof Error ? cause.message : String(cause),
       fix:
         shared === undefined
-          ? `check that containers may mount ${engine.socketPath} and publish a port on ` + `${LOOPBACK}, and run gong on the Docker host`
+          ? `check that containers may mount ${engine.socketPath} and publish a port on ` +
+            `${LOOPBACK}, and run gong on the Docker host`
           : `check that containers may mount ${engine.socketPath} and reach each other on network ${shared}`,
       cause,
     });
@@ -89,7 +90,9 @@ async function sharedNetwork({ docker }: Engine, inside: OwnContainer): Promise<
     kind: 'infrastructure',
     code: 'GONG-E215',
     what: `Gong runs in container ${inside.name}, which is not on a bridge network`,
-    why: 'a bridge network is required to reach other containers; its networks are: ' + `${inside.networks.join(', ') || 'none'}`,
+    why:
+      'a bridge network is required to reach other containers; its networks are: ' +
+      `${inside.networks.join(', ') || 'none'}`,
     fix: `docker network connect bridge ${inside.name}; or start that container with --network host`,
   });
 }

@@ -63,14 +63,18 @@ describe.runIf(hasEngine)('the reaper', () => {
     },
   );
 
-  test('the reaper is removed when its owner shuts down cleanly', { timeout: LIMIT_MS }, async () => {
-    const run = newRun('clean');
-    {
-      await using _reaper = await startReaper(engineHere(), run);
-      expect(await isGone(run)).toBe(false);
-    }
-    expect(await isGone(run)).toBe(true);
-  });
+  test(
+    'the reaper is removed when its owner shuts down cleanly',
+    { timeout: LIMIT_MS },
+    async () => {
+      const run = newRun('clean');
+      {
+        await using _reaper = await startReaper(engineHere(), run);
+        expect(await isGone(run)).toBe(false);
+      }
+      expect(await isGone(run)).toBe(true);
+    },
+  );
 
   test(
     'the next run removes leftovers of dead processes and keeps resources of live ones',

@@ -34,12 +34,15 @@ test.each([
   ['before', 'info', 0],
   ['during', 'info', -3],
   ['after', 'ok', Infinity],
-])('a write whose connection closes %s the response completes as %s and is not retried', async (_, type, end) => {
-  const answer = answerText(200, '{"header":{"revision":"5"},"succeeded":true}');
-  const { server, ask } = await against((socket) => socket.end(answer.slice(0, end)));
-  expect(await ask('create', CREATE)).toMatchObject({ type });
-  expect(server.seen).toHaveLength(1);
-});
+])(
+  'a write whose connection closes %s the response completes as %s and is not retried',
+  async (_, type, end) => {
+    const answer = answerText(200, '{"header":{"revision":"5"},"succeeded":true}');
+    const { server, ask } = await against((socket) => socket.end(answer.slice(0, end)));
+    expect(await ask('create', CREATE)).toMatchObject({ type });
+    expect(server.seen).toHaveLength(1);
+  },
+);
 
 test('a watch stays open between operations and passes on incorrect events unchanged', async () => {
   const opened = Promise.withResolvers<Socket>();

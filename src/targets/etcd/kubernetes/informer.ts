@@ -55,7 +55,8 @@ export class Informer implements AsyncDisposable {
     const events = this.#events.splice(0);
     const last = events.at(-1);
     // A watch has no side effects, and without events it proves nothing, so it counts as failed.
-    if (last === undefined) return { type: 'fail', error: this.#ended ?? 'timed out waiting for an event' };
+    if (last === undefined)
+      return { type: 'fail', error: this.#ended ?? 'timed out waiting for an event' };
     this.#position = last.mod;
     return { type: 'ok', value: events };
   }

@@ -80,7 +80,8 @@ export function makePatroniTarget(): Target {
     // A new etcd leader renews all leases, so the primary's lease may last twice its TTL.
     failover: { status: statusOf, timeoutNs: (tunables) => 2 * ttlSeconds(tunables) * SECOND },
     remarks: (tunables) => [
-      'failover and recovery are slow: for faults that target the leader, pass ' + `--nemesis-interval ${3 * ttlSeconds(tunables)}s`,
+      'failover and recovery are slow: for faults that target the leader, pass ' +
+        `--nemesis-interval ${3 * ttlSeconds(tunables)}s`,
     ],
     launch: patroniNode,
     // Patroni restarts a crashed server, so only the log shows the crash.

@@ -102,8 +102,12 @@ test('a standby that does not stream yet has no term', async () => {
 test('the Patroni target rejects a single node and a cluster without link proxies', () => {
   const { common: _, ...direct } = requestOf('n1');
   const target = makePatroniTarget();
-  expect(() => target.launch?.(direct)).toThrow(expect.objectContaining({ code: 'GONG-E530' }) as Error);
-  expect(() => target.launch?.({ ...direct, peers: [] })).toThrow(expect.objectContaining({ code: 'GONG-E531' }) as Error);
+  expect(() => target.launch?.(direct)).toThrow(
+    expect.objectContaining({ code: 'GONG-E530' }) as Error,
+  );
+  expect(() => target.launch?.({ ...direct, peers: [] })).toThrow(
+    expect.objectContaining({ code: 'GONG-E531' }) as Error,
+  );
 });
 
 function placeOf(server: Server): Place {

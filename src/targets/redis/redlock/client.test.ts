@@ -42,14 +42,17 @@ test.each([drop, tear])(
   },
 );
 
-test.each([drop, tear])('a Redlock release without a complete reply has an unknown outcome (%#)', async (end) => {
-  const { server, ask } = await answering(PONG, (socket) => socket.end(YES), PONG, end, PONG);
-  expect(await ask('acquire', null)).toEqual({ type: 'ok', value: 1 });
-  await server.idle();
-  expect(await ask('release', 1)).toMatchObject({ type: 'info' });
-  expect(await ask('release', 1)).toMatchObject({ type: 'fail' });
-  expect(server.seen).toHaveLength(5);
-});
+test.each([drop, tear])(
+  'a Redlock release without a complete reply has an unknown outcome (%#)',
+  async (end) => {
+    const { server, ask } = await answering(PONG, (socket) => socket.end(YES), PONG, end, PONG);
+    expect(await ask('acquire', null)).toEqual({ type: 'ok', value: 1 });
+    await server.idle();
+    expect(await ask('release', 1)).toMatchObject({ type: 'info' });
+    expect(await ask('release', 1)).toMatchObject({ type: 'fail' });
+    expect(server.seen).toHaveLength(5);
+  },
+);
 
 test('a denied acquire counts as "lock is held" only while a client holds the lock', async () => {
   const { ask } = await answering(PONG, NO, NO, PONG, YES, PONG, NO, NO);

@@ -51,7 +51,11 @@ export function makeRedlockTarget(endpoints: readonly string[] = []): Target & L
       return `${version} on Redis ${redis ?? 'of unknown version'}`;
     },
     connect: (url) =>
-      new LockClient(url, defined(others.get(url), 'the URL belongs to a launched node or an endpoint'), grants),
+      new LockClient(
+        url,
+        defined(others.get(url), 'the URL belongs to a launched node or an endpoint'),
+        grants,
+      ),
   };
 }
 
