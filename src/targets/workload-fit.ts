@@ -41,33 +41,27 @@ export function misfit(
   { models }: ConsistencyPromise,
   workload: Workload,
 ): UserError | undefined {
+  const unsupported = (why: string, fix: string): UserError => {
+    const what = `${target.name} does not support --workload ${workload.name}`;
+    return usageError({ code: 'GONG-E147', what, why, fix });
+  };
   const missing = workload.functions.filter((f) => !target.functions.includes(f));
   if (missing.length > 0) {
-    return usageError({
-      code: 'GONG-E147',
-      what: `${target.name} does not support --workload ${workload.name}`,
-      why:
-        `the workload needs ${missing.join(', ')}, but the target's clients support ` +
-        `${target.functions.join(', ')}`,
-      fix: `add ${missing.join(', ')} to the target, or choose another workload`,
-    });
+    return unsupported(
+      `the workload needs ${missing.join(', ')}, but the target's clients support ${target.functions.join(', ')}`,
+      `add ${missing.join(', ')} to the target, or choose another workload`,
+    );
   }
   if (workload.inSessions === true && target.hasSessions !== true) {
-    return usageError({
-      code: 'GONG-E147',
-      what: `${target.name} does not support --workload ${workload.name}`,
-      why: 'the workload needs client sessions, which the target does not support',
-      fix: 'choose a workload without sessions',
-    });
+    const why = 'the workload needs client sessions, which the target does not support';
+    return unsupported(why, 'choose a workload without sessions');
   }
   // Other workloads also use `txn`, for conditional transactions in a different format.
   if (models === undefined && workload.isolationBy === 'dependencies') {
-    return usageError({
-      code: 'GONG-E147',
-      what: `${target.name} does not support --workload ${workload.name}`,
-      why: `the target's consistency guarantee does not list the model ${workload.model}`,
-      fix: `if its clients support these transactions, return models: ['${workload.model}'] from promises`,
-    });
+    return unsupported(
+      `the target's consistency guarantee does not list the model ${workload.model}`,
+      `if its clients support these transactions, return models: ['${workload.model}'] from promises`,
+    );
   }
   if (models === undefined || models.includes(workload.model)) return undefined;
   return usageError({

@@ -1,6 +1,7 @@
 import type Dockerode from 'dockerode';
 import type { NodeId } from '../../contracts/names.ts';
 import { defined } from '../../lib/assert.ts';
+import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { HolderShell } from './holder-shell.ts';
 import type { PodSite } from './pod-feature.ts';
@@ -117,7 +118,7 @@ export class DiskKeeper {
         kind: 'infrastructure',
         code: 'GONG-E250',
         what: 'could not create disks for disk faults',
-        why: cause instanceof Error ? cause.message : String(cause),
+        why: errorMessage(cause),
         fix:
           'enable loop devices and ext4 on the Docker host (check with `losetup -f`), or ' +
           'remove disk, power and damage from --nemesis',

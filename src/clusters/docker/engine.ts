@@ -1,4 +1,5 @@
 import type Dockerode from 'dockerode';
+import { errorMessage } from '../../lib/text.ts';
 import { isThisMachine, LOOPBACK } from './loopback.ts';
 import { isOlder, isTooOld, noAnswer, noClient, noEngine, tooOld } from './no-engine.ts';
 import { findOwnContainer, type OwnContainer } from './own-container.ts';
@@ -56,7 +57,7 @@ export async function connectEngine(): Promise<Engine> {
   try {
     return await Promise.race([open(testcontainers, found), silence.promise]);
   } catch (cause) {
-    throw noAnswer([found], cause instanceof Error ? cause.message : String(cause), cause);
+    throw noAnswer([found], errorMessage(cause), cause);
   } finally {
     clearTimeout(timer);
   }

@@ -6,6 +6,7 @@
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import { createInterface } from 'node:readline';
+import { errorMessage } from '../../lib/text.ts';
 import { LinkTable } from '../local/link-table.ts';
 import {
   type AgentResult,
@@ -30,7 +31,7 @@ async function answer({ id, request }: ToAgent): Promise<void> {
       request.type === 'reach' ? await reach(request) : await links.answer(request);
     say({ id, result });
   } catch (error) {
-    say({ id, failure: error instanceof Error ? error.message : String(error) });
+    say({ id, failure: errorMessage(error) });
   }
 }
 

@@ -1,5 +1,6 @@
 import type { NodeId } from '../../contracts/names.ts';
 import { allEnded } from '../../lib/all-ended.ts';
+import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { agentProgram, PodAgent } from './pod-agent.ts';
 import type { PodFeature, PodSite } from './pod-feature.ts';
@@ -62,7 +63,7 @@ async function findIptables(pods: Pods): Promise<string> {
       await shell.run(`${program} iptables-restore --noflush <<'RULES'\n${TRIAL}RULES`);
       return program;
     } catch (error) {
-      failures.push(`${program}: ${error instanceof Error ? error.message : String(error)}`);
+      failures.push(`${program}: ${errorMessage(error)}`);
     }
   }
   throw new UserError({

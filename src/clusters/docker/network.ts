@@ -1,5 +1,6 @@
 import { randomInt } from 'node:crypto';
 import type Dockerode from 'dockerode';
+import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { Engine } from './engine.ts';
 import { addressIn, formatSubnet, freeSubnets, parseSubnet, routesOfHost } from './subnets.ts';
@@ -65,7 +66,7 @@ export async function createNetwork(
     kind: 'infrastructure',
     code: 'GONG-E211',
     what: 'Docker could not create a network for the cluster',
-    why: lastError instanceof Error ? lastError.message : String(lastError),
+    why: errorMessage(lastError),
     fix: 'remove unused networks (`docker network ls`, `docker network prune`) and run again',
     cause: lastError,
   });

@@ -1,5 +1,6 @@
 import { createInterface } from 'node:readline';
 import { PassThrough } from 'node:stream';
+import { errorMessage } from '../../lib/text.ts';
 import { withTimeLimit } from '../local/time-limit.ts';
 import {
   AGENT_UID,
@@ -81,7 +82,7 @@ export class PodAgent {
         `the network agent of ${pod.node} did not become ready`,
       );
     } catch (cause) {
-      const why = cause instanceof Error ? cause.message : String(cause);
+      const why = errorMessage(cause);
       throw new Error(said === '' ? why : `${why}: ${said.trim()}`, { cause });
     }
     return agent;

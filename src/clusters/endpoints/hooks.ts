@@ -2,6 +2,7 @@ import path from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import type { Clock } from '../../contracts/clock.ts';
 import type { Cluster, HookCall, HookControl, HookedFault } from '../../contracts/cluster.ts';
+import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { extended } from '../extended.ts';
 import { GuardianClient, GuardianLost } from './guardian-client.ts';
@@ -258,7 +259,7 @@ function lost(cause: unknown, logFile: string): UserError {
     kind: 'infrastructure',
     code: 'GONG-E153',
     what: 'the watchdog process that runs fault scripts stopped unexpectedly',
-    why: cause instanceof Error ? cause.message : String(cause),
+    why: errorMessage(cause),
     fix: 'run again; an error at the end of the log indicates a bug in Gong',
     log: logFile,
     cause,

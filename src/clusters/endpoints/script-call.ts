@@ -2,6 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { accessSync, appendFileSync, constants } from 'node:fs';
 import { Writable } from 'node:stream';
 import { assert } from '../../lib/assert.ts';
+import { errorMessage } from '../../lib/text.ts';
 
 /** The maximum amount of a script's output that is recorded. */
 export const OUTPUT_BYTES_MAX: number = 64 * 1024;
@@ -54,7 +55,7 @@ export function callScript(request: ScriptRequest): ScriptCall {
     return begin(request);
   } catch (error) {
     // `spawn` throws some system errors and emits others as events.
-    const spawnError = error instanceof Error ? error.message : String(error);
+    const spawnError = errorMessage(error);
     const end = { code: null, signal: null, isTimedOut: false, spawnError, output: '' };
     note(request.logFile, request, end);
     return { pid: undefined, ended: Promise.resolve(end), kill: () => {} };

@@ -1,6 +1,7 @@
 import type { HttpRequest } from '../../contracts/target.ts';
 import type { Attempted } from '../../raft/client/session-client.ts';
 import type { Connection } from '../http/connection.ts';
+import { tryParseJson } from '../responses.ts';
 import { isDefinite } from './errors.ts';
 
 /** A key's value and the Raft index of its last modification. */
@@ -58,7 +59,7 @@ export class Api {
     const body = JSON.stringify(operations.map((KV) => ({ KV })));
     const answer = await this.ask({ method: 'PUT', path: '/v1/txn', body }, endMs);
     if (answer.type !== 'answer') return answer;
-    const response = parse(answer.body) as TxnResponse | null | undefined;
+    const response = tryParseJson(answer.body) as TxnResponse | null | undefined;
     const error = response?.Errors?.[0]?.What;
     if (typeof error === 'string') return { type: 'rolled-back', error };
     const results = response?.Results;
@@ -96,17 +97,8 @@ export function unexpected(body: string): { readonly type: 'unknown'; readonly e
   return { type: 'unknown', error: `unexpected response: ${body.slice(0, 200)}` };
 }
 
-/** Returns undefined for invalid JSON. */
-export function parse(body: string): unknown {
-  try {
-    return JSON.parse(body);
-  } catch {
-    return undefined;
-  }
-}
-
 function entryIn(body: string): Entry | undefined {
-  const entries = parse(body) as readonly Readonly<Record<string, unknown>>[] | undefined;
+  const entries = tryParseJson(body) as readonly Readonly<Record<string, unknown>>[] | undefined;
   const { Value, ModifyIndex: modifyIndex, Session: session, LockIndex } = entries?.[0] ?? {};
   if (typeof modifyIndex !== 'number') return undefined;
   // Consul returns null for an empty value.

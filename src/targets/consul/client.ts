@@ -1,11 +1,14 @@
 import type { Client, Served } from '../../contracts/client.ts';
 import type { ConnectOptions, HttpRequest } from '../../contracts/target.ts';
-import { UserError } from '../../lib/user-error.ts';
 import { type Call, callOf } from '../../raft/client/calls.ts';
 import { type Attempted, completionAs } from '../../raft/client/session-client.ts';
 import { Connection } from '../http/connection.ts';
+import { unsupportedOperationError } from '../unsupported-operation.ts';
 import { Api, done, pathOf, unexpected } from './api.ts';
 import { Locks } from './locks.ts';
+
+export const MODELS: readonly string[] = ['register', 'cas-register', 'lease-lock'];
+const TARGET = { target: 'consul', code: 'GONG-E404', models: MODELS };
 
 const CONFLICT: Attempted = {
   type: 'refused',
@@ -33,7 +36,7 @@ export function connectTo(
         call === undefined
           ? undefined
           : requests.attempt(call, performance.now() + deadlineNs / 1e6);
-      if (attempted === undefined) throw notKnown(invocation.f, model);
+      if (attempted === undefined) throw unsupportedOperationError(invocation, model, TARGET);
       return completionAs(model, invocation, await attempted);
     },
     [Symbol.asyncDispose]: () => connection[Symbol.asyncDispose](),
@@ -129,14 +132,4 @@ function putOf(key: string, body: string): HttpRequest {
 
 function deletionOf(key: string): HttpRequest {
   return { method: 'DELETE', path: pathOf(key) };
-}
-
-function notKnown(f: string, model: string): UserError {
-  return new UserError({
-    kind: 'usage',
-    code: 'GONG-E404',
-    what: `the consul target does not support ${f} with the model ${model}`,
-    why: 'its clients support only read, write, compare-and-set and locks on single keys',
-    fix: 'choose a workload with these operations (see gong workloads)',
-  });
 }

@@ -2,7 +2,7 @@ import { fileURLToPath } from 'node:url';
 import { SECOND } from '../../lib/duration.ts';
 import type { ConsistencyPromise, LaunchableTarget, Target } from '../../contracts/target.ts';
 import { requireProgram } from '../install/find.ts';
-import { connectTo } from './client.ts';
+import { connectTo, MODELS } from './client.ts';
 import { consulInContainer, consulNode, hasGrpcTlsPort } from './launch.ts';
 import { SESSION_SECONDS_MIN } from './locks.ts';
 import { Prober } from './probe.ts';
@@ -49,7 +49,6 @@ export function makeConsulTarget(): Target & LaunchableTarget {
 /** Matches Go crashes, and panics in request handlers, which the process survives. */
 const FATAL_PATTERNS = [/^(panic|fatal error): /, /\bhttp: panic serving /];
 
-const MODELS = ['register', 'cas-register', 'lease-lock'];
 
 /** Returns the guarantee that Consul's documentation gives for a consistency mode. */
 function promises(readMode: string): ConsistencyPromise {

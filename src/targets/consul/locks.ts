@@ -1,7 +1,8 @@
 import type { Call } from '../../raft/client/calls.ts';
 import type { Attempted } from '../../raft/client/session-client.ts';
 import { EXPIRY_MS_MAX } from '../../raft/kv/limits.ts';
-import { type Api, done, parse, pathOf, unexpected } from './api.ts';
+import { tryParseJson } from '../responses.ts';
+import { type Api, done, pathOf, unexpected } from './api.ts';
 
 type Command = Extract<Call, { type: 'command' }>['command'];
 type LockCommand = Extract<Command, { type: 'acquire' | 'renew' | 'release' }>;
@@ -49,7 +50,7 @@ export class Locks {
     // The session may exist, but the lock was never requested.
     if (created.type !== 'answer')
       return { type: 'refused', error: `could not create a session: ${created.error}` };
-    const session = (parse(created.body) as { readonly ID?: unknown } | undefined)?.ID;
+    const session = (tryParseJson(created.body) as { readonly ID?: unknown } | undefined)?.ID;
     if (typeof session !== 'string')
       return { type: 'refused', error: 'the response contains no session id' };
 
@@ -91,7 +92,7 @@ export class Locks {
   async #renew(session: string, ttlMs: number, endMs: number): Promise<Attempted> {
     const answer = await this.#put(`/v1/session/renew/${encodeURIComponent(session)}`, endMs);
     if (answer.type !== 'answer') return answer;
-    const ttl = (parse(answer.body) as readonly { readonly TTL?: unknown }[] | undefined)?.[0]?.TTL;
+    const ttl = (tryParseJson(answer.body) as readonly { readonly TTL?: unknown }[] | undefined)?.[0]?.TTL;
     if (typeof ttl !== 'string') return unexpected(answer.body);
     if ((ttl === '') === ttlMs >= EXPIRY_MS_MAX) return done(true);
     // The lock is unchanged.
@@ -101,7 +102,7 @@ export class Locks {
   async #release(key: string, session: string, endMs: number): Promise<Attempted> {
     const answer = await this.#put(`${pathOf(key)}?release=${encodeURIComponent(session)}`, endMs);
     if (answer.type !== 'answer') return answer;
-    const isReleased = parse(answer.body);
+    const isReleased = tryParseJson(answer.body);
     if (typeof isReleased !== 'boolean') return unexpected(answer.body);
     if (isReleased) await this.#destroy(session, endMs);
     return done(isReleased);

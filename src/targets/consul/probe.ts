@@ -1,6 +1,6 @@
 import type { NodeStatus, Role } from '../../contracts/target.ts';
 import { Connection } from '../http/connection.ts';
-import { parse } from './api.ts';
+import { tryParseJson } from '../responses.ts';
 
 const ROLES: Readonly<Record<string, Role>> = {
   Leader: 'leader',
@@ -74,5 +74,5 @@ export class Prober {
 /** Returns undefined unless the server responds with status 200 and JSON. */
 async function getJson(connection: Connection, path: string, timeoutNs: number): Promise<unknown> {
   const result = await connection.exchange({ method: 'GET', path }, timeoutNs);
-  return result.type === 'answer' && result.status === 200 ? parse(result.body) : undefined;
+  return result.type === 'answer' && result.status === 200 ? tryParseJson(result.body) : undefined;
 }

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import tls from 'node:tls';
+import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { EtcdTunables } from './settings.ts';
 
@@ -74,7 +75,7 @@ function readTls({ cert, key, cacert }: EtcdTunables): tls.SecureContext | undef
   try {
     return tls.createSecureContext({ ...own, ...trusted });
   } catch (cause) {
-    const why = cause instanceof Error ? cause.message : String(cause);
+    const why = errorMessage(cause);
     throw refused(
       'etcd.cert, etcd.key and etcd.cacert are not a valid TLS configuration',
       why,
@@ -87,8 +88,7 @@ function read(setting: string, file: string): Buffer {
   try {
     return readFileSync(file);
   } catch (cause) {
-    const why = cause instanceof Error ? cause.message : String(cause);
-    throw refused(`cannot read ${setting}=${file}`, why, 'pass the path of a readable file');
+    throw refused(`cannot read ${setting}=${file}`, errorMessage(cause), 'pass the path of a readable file');
   }
 }
 

@@ -1,13 +1,13 @@
 import type { Client, Invocation, Served } from '../../contracts/client.ts';
 import type { ConnectOptions } from '../../contracts/target.ts';
-import { UserError } from '../../lib/user-error.ts';
 import { callOf } from '../../raft/client/calls.ts';
 import { type Attempted, completionAs } from '../../raft/client/session-client.ts';
+import { unsupportedOperationError } from '../unsupported-operation.ts';
 import type { Access } from './access.ts';
 import { type Fields, Gateway, numberOf } from './gateway.ts';
 import { KubernetesClient } from './kubernetes/client.ts';
 import { headerOf, type MemberNames } from './members.ts';
-import { type GatewayRequest, requestOf } from './requests.ts';
+import { type GatewayRequest, MODELS_KNOWN, requestOf } from './requests.ts';
 import { Watching } from './watching.ts';
 
 export function connectTo(
@@ -44,15 +44,7 @@ function knownRequest(
   const call = callOf(model, invocation);
   const request = call === undefined ? undefined : requestOf(model, call, { isSerializable });
   if (request !== undefined) return request;
-  throw new UserError({
-    kind: 'usage',
-    code: 'GONG-E228',
-    what:
-      `the etcd target does not support ${invocation.f} ${JSON.stringify(invocation.value)} ` +
-      `with the model ${model}`,
-    why: 'the model has no such operation, or etcd cannot perform it in one request',
-    fix: 'choose a workload with other operations',
-  });
+  throw unsupportedOperationError(invocation, model, { target: 'etcd', code: 'GONG-E228', models: MODELS_KNOWN });
 }
 
 async function attempt(

@@ -1,4 +1,5 @@
 import { Connection } from '../http/connection.ts';
+import { tryParseJson } from '../responses.ts';
 import { type Access, headersOf, openAccess, type User } from './access.ts';
 import { isDefinite, isTokenLost } from './errors.ts';
 
@@ -63,7 +64,7 @@ export class Gateway implements AsyncDisposable {
     if (result.type !== 'answer') {
       return { ...result, type: result.type === 'never-sent' ? 'refused' : 'unknown' };
     }
-    const answer = fieldsOf(parseJson(result.body));
+    const answer = fieldsOf(tryParseJson(result.body));
     if (answer === undefined) {
       return {
         type: 'unknown',
@@ -111,12 +112,4 @@ export function toBase64(text: string): string {
 
 export function fromBase64(text: unknown): string {
   return typeof text === 'string' ? Buffer.from(text, 'base64').toString() : '';
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }

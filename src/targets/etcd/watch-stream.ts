@@ -1,4 +1,5 @@
 import type { Connection } from '../http/connection.ts';
+import { tryParseJson } from '../responses.ts';
 import { type Fields, fieldsOf } from './gateway.ts';
 
 export interface WatchStream {
@@ -23,7 +24,7 @@ export function streamWatch(
     const lines = (rest + decoder.decode(piece, { stream: true })).split('\n');
     rest = lines.pop() ?? '';
     for (const line of lines.filter((each) => each !== '')) {
-      const result = resultOf(line);
+      const result = fieldsOf(fieldsOf(tryParseJson(line))?.['result']);
       if (result === undefined) return onEnd(`the watch failed: ${line.slice(0, 200)}`);
       onResult(result);
       const { canceled, cancel_reason: reason } = result;
@@ -36,12 +37,4 @@ export function streamWatch(
   void connection
     .exchange({ method: 'POST', path: '/v3/watch', headers, body }, Infinity, take)
     .then((ended) => onEnd(ended.type === 'answer' ? 'the server ended the watch' : ended.error));
-}
-
-function resultOf(line: string): Fields | undefined {
-  try {
-    return fieldsOf(fieldsOf(JSON.parse(line))?.['result']);
-  } catch {
-    return undefined;
-  }
 }

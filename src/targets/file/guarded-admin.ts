@@ -1,8 +1,8 @@
 import type { AdminOutcome, Members } from '../../contracts/cluster.ts';
-import { nodeId, type NodeId } from '../../contracts/names.ts';
 import type { TargetAdmin } from '../../contracts/target.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { NeverSentError } from '../http/http-client.ts';
+import { parseMembers } from '../responses.ts';
 import { isRecord } from './definition.ts';
 import { errorText, oneLine, shown } from './error-text.ts';
 import type { UserCode } from './user-code.ts';
@@ -14,32 +14,16 @@ const GRACE_MS = 250;
 export function guardedAdmin(admin: TargetAdmin, code: UserCode): TargetAdmin {
   const within = <T>(timeoutNs: number, act: () => T | Promise<T>): Promise<T> =>
     code.within(timeoutNs / MILLISECOND + GRACE_MS, act);
-  return {
-    ...(admin.members === undefined
-      ? {}
-      : {
-          members: async (url: string, timeoutNs: number) => {
-            const told = await within(timeoutNs, () => admin.members?.(url, timeoutNs)).catch(
-              () => undefined,
-            );
-            return membersOf(told);
-          },
-        }),
-    ...(admin.changeMembers === undefined
-      ? {}
-      : {
-          changeMembers: (url: string, voters: readonly NodeId[], timeoutNs: number) =>
-            outcome(() =>
-              within(timeoutNs, () => admin.changeMembers?.(url, [...voters], timeoutNs)),
-            ),
-        }),
-    ...(admin.transferLeadership === undefined
-      ? {}
-      : {
-          transferLeadership: (url: string, to: NodeId, timeoutNs: number) =>
-            outcome(() => within(timeoutNs, () => admin.transferLeadership?.(url, to, timeoutNs))),
-        }),
+  const guarded: Required<TargetAdmin> = {
+    members: (url, timeoutNs) =>
+      within(timeoutNs, () => admin.members?.(url, timeoutNs)).then(membersOf, () => undefined),
+    changeMembers: (url, voters, timeoutNs) =>
+      outcome(() => within(timeoutNs, () => admin.changeMembers?.(url, [...voters], timeoutNs))),
+    transferLeadership: (url, to, timeoutNs) =>
+      outcome(() => within(timeoutNs, () => admin.transferLeadership?.(url, to, timeoutNs))),
   };
+  const entries = Object.entries(guarded);
+  return Object.fromEntries(entries.filter(([name]) => Reflect.get(admin, name) !== undefined));
 }
 
 async function outcome(ask: () => Promise<unknown>): Promise<AdminOutcome> {
@@ -62,13 +46,5 @@ async function outcome(ask: () => Promise<unknown>): Promise<AdminOutcome> {
 function membersOf(told: unknown): Members | undefined {
   if (!isRecord(told)) return undefined;
   const { voters, outgoing = [], learners = [] } = told;
-  const [v, o, l] = [voters, outgoing, learners].map(namesOf);
-  if (v === undefined || o === undefined || l === undefined) return undefined;
-  return { voters: v, outgoing: o, learners: l };
-}
-
-function namesOf(value: unknown): readonly NodeId[] | undefined {
-  if (!Array.isArray(value)) return undefined;
-  const names = value.flatMap((one: unknown) => (typeof one === 'string' ? [nodeId(one)] : []));
-  return names.length === value.length ? names : undefined;
+  return parseMembers({ voters, outgoing, learners });
 }

@@ -1,8 +1,9 @@
 import { setImmediate as immediate } from 'node:timers/promises';
-import type { Client, Completion, Invocation, Served } from '../../contracts/client.ts';
+import type { Client, Completion, Invocation } from '../../contracts/client.ts';
 import type { ClientDefinition } from '../../contracts/target.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
+import { parseServed } from '../responses.ts';
 import { isRecord } from './definition.ts';
 import { errorText, oneLine, shown } from './error-text.ts';
 import { Overdue, type UserCode } from './user-code.ts';
@@ -116,7 +117,7 @@ export class GuardedClient implements Client {
   #completion(invocation: Invocation, answer: unknown): Completion {
     const bad = (why: string): UserError => this.#badAnswer(invocation, why, answer);
     if (!isRecord(answer)) throw bad('must be an object with a type');
-    const served = servedOf(answer);
+    const served = parseServed(answer);
     const { type, error } = answer;
     if (type === 'fail' || type === 'info') {
       return { type, error: errorText(error), ...served };
@@ -218,13 +219,4 @@ function closeLater(code: UserCode, opening: unknown): void {
       if (isClient(client)) await close(client);
     })
     .catch(() => {});
-}
-
-function servedOf(answer: Record<string, unknown>): Served {
-  const { servedBy, term, appliedIndex } = answer;
-  return {
-    ...(typeof servedBy === 'string' ? { servedBy } : {}),
-    ...(typeof term === 'number' ? { term } : {}),
-    ...(typeof appliedIndex === 'number' ? { appliedIndex } : {}),
-  };
 }

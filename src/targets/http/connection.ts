@@ -5,6 +5,7 @@ import { HTTPParser } from 'http-parser-js';
 import type { HttpRequest } from '../../contracts/target.ts';
 import { assert } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
+import { errorMessage } from '../../lib/text.ts';
 
 /** The result of one HTTP exchange, for a client that never retries. */
 export type Exchange =
@@ -234,6 +235,5 @@ function linesOf(headers: Readonly<Record<string, string>>): string {
 /** When all addresses of a host fail, Node emits an AggregateError with an empty message. */
 function reasonOf(error: Error): string {
   const errors: readonly unknown[] = error instanceof AggregateError ? error.errors : [];
-  const reasons = errors.map((one) => (one instanceof Error ? one.message : String(one)));
-  return [error.message, ...reasons].filter((text) => text !== '').join(', ') || error.name;
+  return [error, ...errors].map(errorMessage).filter((text) => text !== '').join(', ') || error.name;
 }

@@ -1,13 +1,12 @@
 import { existsSync } from 'node:fs';
-import { glob, mkdir, mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
+import { glob, mkdir, mkdtemp, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { output } from '../../clusters/docker/images/command.ts';
 import { debianMirror } from '../../clusters/docker/images/debian-packages.ts';
-import { defined } from '../../lib/assert.ts';
+import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { Program } from './catalog.ts';
-import { directoryOf, fileIn, findProgram } from './find.ts';
-import { relocate } from './relocate.ts';
+import { directoryOf, findProgram } from './find.ts';
 
 export interface FetchOptions {
   readonly signal?: AbortSignal | undefined;
@@ -117,7 +116,7 @@ async function dependenciesOf(
 
 function notToBeHad({ target, packages, suite }: Program, cause: unknown): UserError {
   const hasApt = existsSync('/usr/bin/apt-get');
-  const said = cause instanceof Error ? cause.message : String(cause);
+  const said = errorMessage(cause);
   const line = said.split('\n').find((one) => one.startsWith('E: ')) ?? said.split('\n')[0] ?? '';
   return new UserError({
     kind: 'infrastructure',

@@ -1,4 +1,5 @@
 /** JetStream's JSON API. Sources: `jetstream_api.go` and `errors.json` of nats-server 2.9. */
+import { tryParseJson } from '../responses.ts';
 import { StepError } from '../stepwise/client.ts';
 import type { Ask, Request } from './connection.ts';
 
@@ -43,17 +44,9 @@ const DEFINITE: ReadonlySet<number | undefined> = new Set([
 /** @throws StepError when there is no response, or it is not a JSON object */
 export async function askApi(ask: Ask, request: Request): Promise<Reply> {
   const text = (await ask(request)).string();
-  const reply = parse(text);
+  const reply = tryParseJson(text);
   if (typeof reply === 'object' && reply !== null) return reply;
   throw errorOf(request, { error: { description: `unexpected response: ${text.slice(0, 200)}` } });
-}
-
-function parse(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }
 
 /** Classifies a response that lacks the expected result as `fail` or `info`. */

@@ -1,9 +1,8 @@
 import { setTimeout } from 'node:timers/promises';
-import type { Client, Completion, Invocation, Served } from '../../contracts/client.ts';
+import type { Client, Completion, Invocation } from '../../contracts/client.ts';
 import type { Clock } from '../../contracts/clock.ts';
 import type { ConnectOptions } from '../../contracts/target.ts';
-import { UserError } from '../../lib/user-error.ts';
-import { type Call, callOf, type Told } from '../../raft/client/calls.ts';
+import { type Call, callOf, MODELS_KNOWN, type Told } from '../../raft/client/calls.ts';
 import {
   type Attempt,
   type Attempted,
@@ -11,6 +10,8 @@ import {
   SessionClient,
 } from '../../raft/client/session-client.ts';
 import { Connection, type Exchange } from '../http/connection.ts';
+import { parseJsonObject, parseServed } from '../responses.ts';
+import { unsupportedOperationError } from '../unsupported-operation.ts';
 import { httpOf } from './requests.ts';
 
 const CLOCK: Clock = {
@@ -41,21 +42,13 @@ export function connectTo(url: string, { readMode, model, inSessions }: ConnectO
 function knownCall(model: string, invocation: Invocation): Call {
   const call = callOf(model, invocation);
   if (call !== undefined) return call;
-  throw new UserError({
-    kind: 'usage',
-    code: 'GONG-E054',
-    what:
-      `the raft target does not support ${invocation.f} ${JSON.stringify(invocation.value)} ` +
-      `with the model ${model}`,
-    why: 'the model has no such operation, or the value is invalid for it',
-    fix: 'choose a workload with other operations',
-  });
+  throw unsupportedOperationError(invocation, model, { target: 'raft', code: 'GONG-E054', models: MODELS_KNOWN });
 }
 
 function attemptedOf(call: Call, result: Exchange): Attempted {
   if (result.type === 'never-sent') return { type: 'refused', error: result.error };
   if (result.type === 'maybe-sent') return { type: 'unknown', error: result.error };
-  const answer = objectOf(result.body);
+  const answer = parseJsonObject(result.body);
   if (answer === undefined) {
     return {
       type: 'unknown',
@@ -83,20 +76,7 @@ function doneOf(call: Call, answer: Readonly<Record<string, unknown>>): Attempte
     return { type: 'unknown', error: 'the response has no "applied" field' };
   }
   if (value === undefined) return { type: 'unknown', error: 'the response has no "value" field' };
-  const served: Served = {
-    ...(typeof answer['servedBy'] === 'string' ? { servedBy: answer['servedBy'] } : {}),
-    ...(typeof answer['term'] === 'number' ? { term: answer['term'] } : {}),
-    ...(typeof answer['appliedIndex'] === 'number' ? { appliedIndex: answer['appliedIndex'] } : {}),
-  };
+  const served = parseServed(answer);
   // Any JSON value is passed on, because the checker validates it.
   return { type: 'ok', value: value as Told['value'], applied: applied !== false, served };
-}
-
-function objectOf(text: string): Readonly<Record<string, unknown>> | undefined {
-  try {
-    const body: unknown = JSON.parse(text);
-    return typeof body === 'object' && body !== null ? { ...body } : undefined;
-  } catch {
-    return undefined;
-  }
 }

@@ -17,6 +17,7 @@ import {
   RUNTIME_FLAGS,
 } from '../../raft/node/config.ts';
 import { callOf, FUNCTIONS_KNOWN, hasReads, MODELS_KNOWN } from '../../raft/client/calls.ts';
+import { parseJsonObject } from '../responses.ts';
 import { connectTo } from './client.ts';
 import { raftAdmin } from './admin.ts';
 import { chooseDamage } from './damage.ts';
@@ -142,12 +143,7 @@ async function requestStatus(url: string, timeoutNs: number): Promise<Record<str
   await using connection = new Connection(url);
   const result = await connection.exchange({ method: 'GET', path: '/status' }, timeoutNs);
   if (result.type !== 'answer' || result.status !== 200) return {};
-  try {
-    const parsed: unknown = JSON.parse(result.body);
-    return typeof parsed === 'object' ? { ...parsed } : {};
-  } catch {
-    return {};
-  }
+  return parseJsonObject(result.body) ?? {};
 }
 
 /** Kept out of the probe, where an upgrade must change the version: two commits may share one. */

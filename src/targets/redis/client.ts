@@ -1,14 +1,16 @@
 import type { Client } from '../../contracts/client.ts';
 import type { ConnectOptions } from '../../contracts/target.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
-import { UserError } from '../../lib/user-error.ts';
 import { callOf } from '../../raft/client/calls.ts';
 import { type Attempted, completionAs } from '../../raft/client/session-client.ts';
 import type { Exchange } from '../tcp/connection.ts';
+import { unsupportedOperationError } from '../unsupported-operation.ts';
 import { commandOf, MODELS } from './commands.ts';
 import { Connection, countdown } from './connection.ts';
 import { isDefinite } from './errors.ts';
 import { isRefusal, type Reply } from './reply.ts';
+
+const TARGET = { target: 'redis', code: 'GONG-E405', models: MODELS };
 
 /**
  * Creates a client of one server. @param wait - the number of replicas that must confirm a write
@@ -23,7 +25,7 @@ export function connectTo(
     async invoke(invocation, deadlineNs) {
       const call = MODELS.includes(model) ? callOf(model, invocation) : undefined;
       const command = call === undefined ? undefined : commandOf(call, readMode);
-      if (call === undefined || command === undefined) throw notKnown(invocation.f, model);
+      if (call === undefined || command === undefined) throw unsupportedOperationError(invocation, model, TARGET);
       const isCompared = call.type === 'command' && call.command.type === 'cas';
       const leftNs = countdown(deadlineNs);
       const attempted = attemptedBy(await connection.exchange(command, deadlineNs), isCompared);
@@ -70,14 +72,4 @@ function attemptedBy(exchange: Exchange<Reply>, isCompared: boolean): Attempted 
   if (typeof reply === 'object' && reply !== null)
     return { type: 'unknown', error: 'unexpected array reply' };
   return { type: 'ok', value: reply, applied: !isCompared || reply === 1, served: {} };
-}
-
-function notKnown(f: string, model: string): UserError {
-  return new UserError({
-    kind: 'usage',
-    code: 'GONG-E405',
-    what: `the redis target does not support ${f} with the model ${model}`,
-    why: `the supported models are ${MODELS.join(', ')}`,
-    fix: 'choose a workload with one of these models (see gong workloads)',
-  });
 }

@@ -1,5 +1,6 @@
 import { Socket } from 'node:net';
 import { MILLISECOND } from '../../lib/duration.ts';
+import { errorMessage } from '../../lib/text.ts';
 import type { LogIn, Login, Query, Wire } from './wire.ts';
 
 export interface ConnectionOptions {
@@ -77,7 +78,7 @@ export class Connection implements Disposable {
 /** Formats an error for the history, starting with the server's error code. */
 export function describeError(wire: Wire, error: unknown): string {
   const cause: unknown = error instanceof AggregateError ? error.errors[0] : error;
-  const message = cause instanceof Error ? cause.message : String(cause);
+  const message = errorMessage(cause);
   const code = wire.errorOf(error)?.code;
   return code === undefined ? message : `${code} ${message}`;
 }

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Json } from '../../../checker/index.ts';
 import type { Completion, Invocation } from '../../contracts/client.ts';
-import { UserError } from '../../lib/user-error.ts';
+import { unsupportedOperationError } from '../unsupported-operation.ts';
 import type { Table } from './table.ts';
 
 const REGISTER_MODELS = ['register', 'cas-register'];
@@ -27,13 +27,7 @@ export function operationOf(model: string, invocation: Invocation): Operation {
     ? onRegister(invocation)
     : transactionOf(model, invocation);
   if (operation !== undefined) return operation;
-  throw new UserError({
-    kind: 'usage',
-    code: 'GONG-E465',
-    what: `SQL targets do not support ${invocation.f} ${JSON.stringify(invocation.value)} with the model ${model}`,
-    why: `the supported models are ${MODELS.join(', ')}`,
-    fix: 'choose a workload with one of these models (see gong workloads)',
-  });
+  throw unsupportedOperationError(invocation, model, { target: 'SQL', code: 'GONG-E465', models: MODELS });
 }
 
 function onRegister({ f, key = '', value }: Invocation): Operation | undefined {

@@ -1,4 +1,5 @@
 import type { Json } from '../../../checker/index.ts';
+import { tryParseJson } from '../responses.ts';
 import { type Query, TABLE, type Wire } from './wire.ts';
 
 /** Gong's table as a key-value store. Each method is one statement; null stands for an absent key. */
@@ -59,9 +60,6 @@ export class Table {
 
 /** Invalid JSON is recorded as a string, so that the checker reports it as never written. */
 function parsed(text: string): Json {
-  try {
-    return JSON.parse(text) as Json;
-  } catch {
-    return text;
-  }
+  const value = tryParseJson(text) as Json | undefined;
+  return value === undefined ? text : value;
 }

@@ -1,8 +1,8 @@
 import type { Client } from '../../contracts/client.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
-import { UserError } from '../../lib/user-error.ts';
 import { type Call, callOf } from '../../raft/client/calls.ts';
 import { type Attempted, completionAs } from '../../raft/client/session-client.ts';
+import { unsupportedOperationError } from '../unsupported-operation.ts';
 
 /** A step throws this to end its operation without a result. */
 export class StepError extends Error {
@@ -46,13 +46,7 @@ export function stepwiseClient(parts: StepwiseParts): Client {
       const call = models.includes(model) ? callOf(model, invocation) : undefined;
       const performed = call && perform(call, performance.now() + deadlineNs / MILLISECOND);
       if (performed === undefined) {
-        throw new UserError({
-          kind: 'usage',
-          code: 'GONG-E430',
-          what: `the ${target} target does not support ${invocation.f} with the model ${model}`,
-          why: `the supported models are ${models.join(', ')}`,
-          fix: 'choose a workload with one of these models (see gong workloads)',
-        });
+        throw unsupportedOperationError(invocation, model, { target, code: 'GONG-E430', models });
       }
       try {
         return completionAs(model, invocation, await performed);

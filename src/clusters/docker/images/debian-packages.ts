@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
-import { glob, mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { glob, mkdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { errorMessage } from '../../../lib/text.ts';
 import { UserError } from '../../../lib/user-error.ts';
-import { output } from './command.ts';
 
 /** The Debian packages that an image needs. */
 export interface Packages {
@@ -105,7 +105,7 @@ export async function debianMirror(): Promise<string | undefined> {
 }
 
 function notToBeHad({ names, suite }: Packages, cause: unknown): UserError {
-  const said = cause instanceof Error ? cause.message : String(cause);
+  const said = errorMessage(cause);
   const isDebian = existsSync('/usr/bin/apt-get');
   return new UserError({
     kind: 'infrastructure',

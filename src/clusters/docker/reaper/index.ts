@@ -1,6 +1,7 @@
 import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type Dockerode from 'dockerode';
+import { errorMessage } from '../../../lib/text.ts';
 import { UserError } from '../../../lib/user-error.ts';
 import type { Engine } from '../engine.ts';
 import { ensureImage } from '../images/index.ts';
@@ -65,7 +66,7 @@ export async function startReaper(engine: Engine, runId: string): Promise<AsyncD
       kind: 'infrastructure',
       code: 'GONG-E207',
       what: 'the cleanup container (reaper) did not start',
-      why: cause instanceof Error ? cause.message : String(cause),
+      why: errorMessage(cause),
       fix:
         shared === undefined
           ? `check that containers may mount ${engine.socketPath} and publish a port on ` +

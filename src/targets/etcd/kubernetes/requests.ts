@@ -1,4 +1,5 @@
 import type { Invocation } from '../../../contracts/client.ts';
+import { tryParseJson } from '../../responses.ts';
 import { type Fields, fieldsOf, fromBase64, numberOf, recordsOf, toBase64 } from '../gateway.ts';
 import { headerOf } from '../members.ts';
 import { under } from '../requests.ts';
@@ -91,9 +92,5 @@ export function storedOf(namespace: string, { key, value, mod_revision, lease }:
 
 /** Returns a corrupt value as a string, so that the checker reports it as never written. */
 function decoded(text: string): Json {
-  try {
-    return (JSON.parse(text) as Json) ?? text;
-  } catch {
-    return text;
-  }
+  return (tryParseJson(text) as Json | undefined) ?? text;
 }

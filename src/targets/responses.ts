@@ -1,0 +1,39 @@
+import type { Served } from '../contracts/client.ts';
+import type { Members } from '../contracts/cluster.ts';
+import { nodeId } from '../contracts/names.ts';
+
+type JsonObject = Readonly<Record<string, unknown>>;
+
+/** Returns undefined for invalid JSON. */
+export function tryParseJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}
+
+/** Returns undefined for invalid JSON and for primitive values. */
+export function parseJsonObject(text: string): JsonObject | undefined {
+  const value = tryParseJson(text);
+  return typeof value === 'object' && value !== null ? { ...value } : undefined;
+}
+
+/** Extracts the fields that identify the responding node, ignoring those of the wrong type. */
+export function parseServed({ servedBy, term, appliedIndex }: JsonObject): Served {
+  return {
+    ...(typeof servedBy === 'string' && { servedBy }),
+    ...(typeof term === 'number' && { term }),
+    ...(typeof appliedIndex === 'number' && { appliedIndex }),
+  };
+}
+
+/** Returns undefined unless `voters`, `outgoing` and `learners` are all lists of node names. */
+export function parseMembers(fields: JsonObject): Members | undefined {
+  const [voters, outgoing, learners] = ['voters', 'outgoing', 'learners'].map((name) => {
+    const list = fields[name];
+    const isValid = Array.isArray(list) && list.every((one) => typeof one === 'string');
+    return isValid ? list.map(nodeId) : undefined;
+  });
+  return voters && outgoing && learners && { voters, outgoing, learners };
+}
