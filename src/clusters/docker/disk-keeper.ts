@@ -3,7 +3,7 @@ import type { NodeId } from '../../contracts/names.ts';
 import { defined } from '../../lib/assert.ts';
 import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { HolderShell } from './holder-shell.ts';
+import { HolderShell, OPEN_STDIN } from './holder-shell.ts';
 import type { PodSite } from './pod-feature.ts';
 
 /** One script may mount and unmount the disks of several nodes on a busy machine. */
@@ -154,12 +154,7 @@ function keeperOptions(site: PodSite, image: string): Dockerode.ContainerCreateO
     Entrypoint: [],
     Cmd: ['/bin/sh'],
     Labels: site.labels,
-    OpenStdin: true,
-    StdinOnce: true,
-    AttachStdin: true,
-    AttachStdout: true,
-    AttachStderr: true,
-    Tty: false,
+    ...OPEN_STDIN,
     HostConfig: {
       NetworkMode: 'none',
       Tmpfs: { '/memory': `size=${site.nodes.length * DISK_BYTES}` },

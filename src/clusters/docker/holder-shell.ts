@@ -5,6 +5,18 @@ import { withTimeLimit } from '../local/time-limit.ts';
 /** Most scripts take milliseconds, but can be a thousand times slower on a busy machine. */
 const ANSWER_LIMIT_MS = 60_000;
 
+/** Stdin closes when the harness detaches, which ends a process that reads it. */
+export const OPEN_STDIN = {
+  OpenStdin: true,
+  StdinOnce: true,
+  AttachStdin: true,
+  AttachStdout: true,
+  AttachStderr: true,
+  Tty: false,
+} as const;
+
+export const ATTACH_STDIO = { stream: true, stdin: true, stdout: true, stderr: true, hijack: true } as const;
+
 export class ScriptFailure extends Error {
   override readonly name = 'ScriptFailure';
   readonly code: number;
@@ -48,13 +60,7 @@ export class HolderShell {
 
   /** @param container - a container with an open stdin that has not been started yet */
   static async attach(docker: Dockerode, container: Dockerode.Container): Promise<HolderShell> {
-    const stream = await container.attach({
-      stream: true,
-      stdin: true,
-      stdout: true,
-      stderr: true,
-      hijack: true,
-    });
+    const stream = await container.attach({ ...ATTACH_STDIO });
     return new HolderShell(docker, stream);
   }
 

@@ -6,6 +6,7 @@ import { assert } from '../../lib/assert.ts';
 import { lastLines, lengthOf } from '../../lib/log-tail.ts';
 import { withTimeLimit } from '../local/time-limit.ts';
 import { freeze } from './freeze.ts';
+import { ATTACH_STDIO } from './holder-shell.ts';
 
 /** Time limit for a container to exit after SIGKILL, generous enough for a busy machine. */
 const KILL_LIMIT_MS = 60_000;
@@ -157,13 +158,7 @@ export class NodeContainer {
    */
   async #openLog(): Promise<{ readonly ended: Promise<void> }> {
     const { docker, container, logFile } = this.#parts;
-    const stream = await container.attach({
-      stream: true,
-      stdin: true,
-      stdout: true,
-      stderr: true,
-      hijack: true,
-    });
+    const stream = await container.attach({ ...ATTACH_STDIO });
     const file = createWriteStream(logFile, { flags: 'a' });
     // A log write error must not stop the node. The run's other files will report a full disk.
     file.on('error', () => {});

@@ -10,6 +10,7 @@ import {
   type FromAgent,
   type ToAgent,
 } from './agent-protocol.ts';
+import { ATTACH_STDIO, OPEN_STDIN } from './holder-shell.ts';
 import { bundle } from './images/bundle.ts';
 import type { PodSite } from './pod-feature.ts';
 import type { Pod } from './pods.ts';
@@ -44,15 +45,10 @@ export class PodAgent {
       name: `${site.name}-${pod.node}-links`,
       Image: await site.image('raft'),
       Entrypoint: [],
-      // With `--eval` there is no script name, so `--` takes its position in `process.argv`.
       Cmd: ['node', '--input-type=module', '--eval', program, '--', pod.address],
       User: String(AGENT_UID),
       Labels: site.labels,
-      OpenStdin: true,
-      StdinOnce: true,
-      AttachStdin: true,
-      AttachStdout: true,
-      AttachStderr: true,
+      ...OPEN_STDIN,
       HostConfig: {
         NetworkMode: `container:${pod.holderId}`,
         CapDrop: ['ALL'],
@@ -60,13 +56,7 @@ export class PodAgent {
         LogConfig: { Type: 'none', Config: {} },
       },
     });
-    const stream = await container.attach({
-      stream: true,
-      stdin: true,
-      stdout: true,
-      stderr: true,
-      hijack: true,
-    });
+    const stream = await container.attach({ ...ATTACH_STDIO });
     const [output, errors] = [new PassThrough(), new PassThrough()];
     docker.modem.demuxStream(stream, output, errors);
     let said = '';
@@ -76,11 +66,8 @@ export class PodAgent {
     agent.#waiting.set(0, ready);
     await container.start();
     try {
-      await withTimeLimit(
-        ready.promise,
-        READY_LIMIT_MS,
-        `the network agent of ${pod.node} did not become ready`,
-      );
+      const what = `the network agent of ${pod.node} did not become ready`;
+      await withTimeLimit(ready.promise, READY_LIMIT_MS, what);
     } catch (cause) {
       const why = errorMessage(cause);
       throw new Error(said === '' ? why : `${why}: ${said.trim()}`, { cause });

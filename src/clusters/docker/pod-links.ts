@@ -1,6 +1,7 @@
-import type { LinkControl, LinkDelay, LinkTraffic } from '../../contracts/cluster.ts';
+import type { LinkControl, LinkTraffic } from '../../contracts/cluster.ts';
 import type { Link, NodeId } from '../../contracts/names.ts';
 import { assert, defined } from '../../lib/assert.ts';
+import type { LinkFault } from '../local/protocol.ts';
 import type { AgentRequest } from './agent-protocol.ts';
 import type { PodAgent } from './pod-agent.ts';
 import { firstRules, lostPackets, type Place, proxyPort, wireRules } from './wire-rules.ts';
@@ -18,10 +19,7 @@ type WireFault =
   | { readonly type: 'lose'; readonly links: readonly Link[]; readonly probability: number };
 
 /** A fault that only the agents' proxies apply. */
-type ProxyFault =
-  | { readonly type: 'slow'; readonly delay: LinkDelay }
-  | { readonly type: 'throttle'; readonly bytesPerSecond: number }
-  | { readonly type: 'reset-every'; readonly everyNs: number };
+type ProxyFault = Exclude<LinkFault, { type: 'cut' }>;
 
 export interface PodLinksParts {
   readonly pods: Pods;

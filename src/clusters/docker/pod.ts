@@ -2,7 +2,7 @@ import type Dockerode from 'dockerode';
 import type { NodeId } from '../../contracts/names.ts';
 import type { LaunchSpec } from '../../contracts/target.ts';
 import type { Engine } from './engine.ts';
-import { HolderShell } from './holder-shell.ts';
+import { HolderShell, OPEN_STDIN } from './holder-shell.ts';
 import { onLoopback, publishedPort } from './loopback.ts';
 import { NodeContainer, type NodeExit } from './node-container.ts';
 import type { Pod } from './pods.ts';
@@ -115,13 +115,3 @@ function mountOf({ labels }: PodParts, volume: string, at: string): Dockerode.Mo
     VolumeOptions: { Labels: labels, NoCopy: true, DriverConfig: { Name: '', Options: {} } },
   };
 }
-
-/** Stdin closes when the harness detaches, which ends a process that reads it. */
-const OPEN_STDIN = {
-  OpenStdin: true,
-  StdinOnce: true,
-  AttachStdin: true,
-  AttachStdout: true,
-  AttachStderr: true,
-  Tty: false,
-} as const;

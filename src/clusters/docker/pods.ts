@@ -3,6 +3,8 @@ import type { ProcessControl, UnexpectedExit } from '../../contracts/cluster.ts'
 import type { NodeId } from '../../contracts/names.ts';
 import { defined } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
+import { ExitReporter } from '../exit-reporter.ts';
+import { SerialQueue } from '../serial-queue.ts';
 import type { HolderShell } from './holder-shell.ts';
 import type { NodeContainer, NodeExit } from './node-container.ts';
 
@@ -28,10 +30,8 @@ export class Pods {
   readonly nodes: readonly NodeId[];
   readonly processes: ProcessControl;
   readonly #pods = new Map<NodeId, Pod>();
-  readonly #listeners: ((exit: UnexpectedExit) => void)[] = [];
-  readonly #unheard: UnexpectedExit[] = [];
-  /** The most recently queued operation of each node. */
-  readonly #turns = new Map<NodeId, Promise<unknown>>();
+  readonly #exits = new ExitReporter();
+  readonly #queue = new SerialQueue();
   /** For each active fault that may end a node, a test of whether the fault caused an exit. */
   readonly #excuses = new Set<(exit: NodeExit) => boolean>();
   #isEnding = false;
@@ -78,13 +78,8 @@ export class Pods {
     return { [Symbol.dispose]: () => void this.#excuses.delete(isExcused) };
   }
 
-  /** Exits that occurred before any listener was added are delivered to the first listener. */
   onUnexpectedExit(listener: (exit: UnexpectedExit) => void): void {
-    this.#listeners.push(listener);
-    const kept = this.#unheard.splice(0);
-    queueMicrotask(() => {
-      for (const exit of kept) listener(exit);
-    });
+    this.#exits.listen(listener);
   }
 
   /** Containers call this for every exit. */
@@ -95,9 +90,7 @@ export class Pods {
     if (ended.isExpected || isRemoved) return;
     // Use `filter` instead of `some`, so that every active fault sees the exit.
     if ([...this.#excuses].filter((isExcused) => isExcused(ended)).length > 0) return;
-    const exit: UnexpectedExit = { node, code, signal, lastLines };
-    if (this.#listeners.length === 0) this.#unheard.push(exit);
-    for (const listener of this.#listeners) listener(exit);
+    this.#exits.report({ node, code, signal, lastLines });
   }
 
   /** Stops all nodes. Later process operations fail. */
@@ -106,17 +99,10 @@ export class Pods {
     await Promise.all(this.created.map(({ process }) => process.stop(STOP_GRACE_MS)));
   }
 
-  /** Serializes operations per node, so that a kill after a start finds the started process. */
   #inTurn<T>(node: NodeId, action: (process: NodeContainer) => Promise<T>): Promise<T> {
-    const act = async (): Promise<T> => {
+    return this.#queue.run(node, async () => {
       if (this.#isEnding) throw new Error(`${node} is shutting down with its cluster`);
       return action(this.pod(node).process);
-    };
-    const turn = (this.#turns.get(node) ?? Promise.resolve()).then(act, act);
-    this.#turns.set(
-      node,
-      turn.catch(() => {}),
-    );
-    return turn;
+    });
   }
 }

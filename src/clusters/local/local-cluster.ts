@@ -1,21 +1,16 @@
 import { join } from 'node:path';
-import type {
-  Cluster,
-  FileControl,
-  LinkControl,
-  LinkDelay,
-  ProcessControl,
-  UnexpectedExit,
-} from '../../contracts/cluster.ts';
+import type { Cluster, FileControl, LinkControl, ProcessControl, UnexpectedExit } from '../../contracts/cluster.ts';
 import type { VersionControl } from '../../contracts/machine.ts';
 import type { Link, NodeId } from '../../contracts/names.ts';
 import { assert, defined } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
+import { ExitReporter } from '../exit-reporter.ts';
+import { SerialQueue } from '../serial-queue.ts';
 import type { NodeCommands } from './node-commands.ts';
 import { hasListener } from './port-holder.ts';
 import { commonHost, type PortLayout, portInUse } from './ports.ts';
-import { type DialerSpec, HOST, type NodeEvent } from './protocol.ts';
+import { type DialerSpec, HOST, type LinkFault, type NodeEvent } from './protocol.ts';
 import { SupervisorClient, SupervisorFailure } from './supervisor-client.ts';
 
 export interface LocalClusterParts extends NodeCommands {
@@ -30,12 +25,6 @@ export interface LocalClusterParts extends NodeCommands {
   readonly files: FileControl;
 }
 
-type LinkFault =
-  | { readonly type: 'cut' }
-  | { readonly type: 'slow'; readonly delay: LinkDelay }
-  | { readonly type: 'throttle'; readonly bytesPerSecond: number }
-  | { readonly type: 'reset-every'; readonly everyNs: number };
-
 /**
  * A cluster of local processes with a proxy on every directed link. Clients connect to nodes
  * directly. A supervisor process runs the proxies and kills the nodes if the harness dies.
@@ -49,39 +38,32 @@ export class LocalCluster implements Cluster {
   readonly versions?: VersionControl;
   readonly #parts: LocalClusterParts;
   readonly #supervisor: SupervisorClient;
-  readonly #listeners: ((exit: UnexpectedExit) => void)[];
-  readonly #unheard: UnexpectedExit[];
-  /** The most recently queued operation of each node. */
-  readonly #turns = new Map<NodeId, Promise<unknown>>();
+  readonly #exits: ExitReporter;
+  readonly #queue = new SerialQueue();
   #nextFault = 1;
 
   private constructor(
     parts: LocalClusterParts,
     supervisor: SupervisorClient,
-    exits: { listeners: ((exit: UnexpectedExit) => void)[]; unheard: UnexpectedExit[] },
+    exits: ExitReporter,
   ) {
     this.#parts = parts;
     this.#supervisor = supervisor;
-    this.#listeners = exits.listeners;
-    this.#unheard = exits.unheard;
+    this.#exits = exits;
     this.nodes = parts.layout.nodes.map(({ node }) => node);
     this.spares = parts.spares ?? [];
     this.files = parts.files;
     if (parts.versions !== undefined) this.versions = parts.versions;
     this.processes = {
       pid: (node) => supervisor.pidOf(this.#known(node)),
-      kill: (node) => this.#inTurn(node, () => this.#signal('kill', node)),
-      stop: (node, graceNs) =>
-        this.#inTurn(node, () =>
-          supervisor.request({
-            type: 'end',
-            node: this.#known(node),
-            graceMs: graceNs / MILLISECOND,
-          }),
-        ),
-      start: (node) => this.#inTurn(node, () => this.#start(node)),
-      pause: (node) => this.#inTurn(node, () => this.#signal('pause', node)),
-      resume: (node) => this.#inTurn(node, () => this.#signal('resume', node)),
+      kill: (node) => this.#queue.run(node, () => this.#signal('kill', node)),
+      stop: (node, graceNs) => {
+        const request = { type: 'end', graceMs: graceNs / MILLISECOND } as const;
+        return this.#queue.run(node, () => supervisor.request({ ...request, node: this.#known(node) }));
+      },
+      start: (node) => this.#queue.run(node, () => this.#start(node)),
+      pause: (node) => this.#queue.run(node, () => this.#signal('pause', node)),
+      resume: (node) => this.#queue.run(node, () => this.#signal('resume', node)),
     };
     this.links = {
       cut: (links) => this.#begin(links, { type: 'cut' }),
@@ -102,21 +84,18 @@ export class LocalCluster implements Cluster {
    * @throws UserError (`infrastructure`; GONG-E031 when a link's port is in use)
    */
   static async open(parts: LocalClusterParts): Promise<LocalCluster> {
-    const listeners: ((exit: UnexpectedExit) => void)[] = [];
-    const unheard: UnexpectedExit[] = [];
+    const exits = new ExitReporter();
     const onNodeEvent = (event: NodeEvent): void => {
       if (event.type !== 'exited' || event.isExpected) return;
       const { node, code, signal, lastLines } = event;
-      const exit: UnexpectedExit = { node, code, signal, lastLines };
-      if (listeners.length === 0) unheard.push(exit);
-      for (const listener of listeners) listener(exit);
+      exits.report({ node, code, signal, lastLines });
     };
     const supervisor = await SupervisorClient.start({
       logFile: join(parts.logDir, 'supervisor.log'),
       removeOnExit: parts.removeOnExit,
       onNodeEvent,
     });
-    const cluster = new LocalCluster(parts, supervisor, { listeners, unheard });
+    const cluster = new LocalCluster(parts, supervisor, exits);
     const peerPorts = new Map(parts.layout.nodes.map(({ node, peerPort }) => [node, peerPort]));
     const links = parts.layout.links.map((link) => ({
       ...link,
@@ -146,11 +125,7 @@ export class LocalCluster implements Cluster {
    * reported after it exits, with an unknown (null) code and signal.
    */
   onUnexpectedExit(listener: (exit: UnexpectedExit) => void): void {
-    this.#listeners.push(listener);
-    const kept = this.#unheard.splice(0);
-    queueMicrotask(() => {
-      for (const exit of kept) listener(exit);
-    });
+    this.#exits.listen(listener);
   }
 
   /** Stops all processes and waits for their exit. Safe to call at any time, and repeatedly. */
@@ -162,24 +137,13 @@ export class LocalCluster implements Cluster {
     }
   }
 
-  /** Serializes operations per node, so that a kill after a start finds the started process. */
-  #inTurn<T>(node: NodeId, action: () => Promise<T>): Promise<T> {
-    const before = this.#turns.get(node) ?? Promise.resolve();
-    const turn = before.then(action, action);
-    this.#turns.set(node, turn);
-    return turn;
-  }
-
   async #start(node: NodeId): Promise<void> {
     const ports = this.#portsOf(node);
     // Another process may have taken a port while the node was down. Report that clearly.
     for (const port of [ports.clientPort, ports.peerPort]) {
       if (!(await hasListener(port))) continue;
-      throw await portInUse(
-        port,
-        this.#parts.layout,
-        new Error(`another process is listening on ${HOST}:${port}`),
-      );
+      const cause = new Error(`another process is listening on ${HOST}:${port}`);
+      throw await portInUse(port, this.#parts.layout, cause);
     }
     const spec = defined(this.#parts.specs.get(node), 'every node has a launch spec');
     const logFile = join(this.#parts.logDir, `${node}.log`);

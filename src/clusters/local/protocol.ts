@@ -22,6 +22,12 @@ export interface DialerSpec {
   readonly hosts: readonly { readonly host: string; readonly node: NodeId }[];
 }
 
+export type LinkFault =
+  | { readonly type: 'cut' }
+  | { readonly type: 'slow'; readonly delay: LinkDelay }
+  | { readonly type: 'throttle'; readonly bytesPerSecond: number }
+  | { readonly type: 'reset-every'; readonly everyNs: number };
+
 /** A request to the process that runs the link proxies. */
 export type LinkRequest =
   /** Opens the proxies. This must be the first request. */
@@ -31,25 +37,7 @@ export type LinkRequest =
       readonly dialer?: DialerSpec;
     }
   /** `fault` is an id that the harness chooses and later passes to `heal`. */
-  | { readonly type: 'cut'; readonly fault: number; readonly links: readonly Link[] }
-  | {
-      readonly type: 'slow';
-      readonly fault: number;
-      readonly links: readonly Link[];
-      readonly delay: LinkDelay;
-    }
-  | {
-      readonly type: 'throttle';
-      readonly fault: number;
-      readonly links: readonly Link[];
-      readonly bytesPerSecond: number;
-    }
-  | {
-      readonly type: 'reset-every';
-      readonly fault: number;
-      readonly links: readonly Link[];
-      readonly everyNs: number;
-    }
+  | (LinkFault & { readonly fault: number; readonly links: readonly Link[] })
   | { readonly type: 'heal'; readonly fault: number }
   | { readonly type: 'heal-all' }
   | { readonly type: 'reset'; readonly links: readonly Link[] }

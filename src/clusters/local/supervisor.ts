@@ -34,16 +34,12 @@ async function handle(request: Request): Promise<SupervisorResult> {
       await nodes.start(request.node, request.spec, request.logFile);
       return null;
     case 'kill':
-      await nodes.kill(request.node);
+    case 'pause':
+    case 'resume':
+      await nodes[request.type](request.node);
       return null;
     case 'end':
       return nodes.end(request.node, request.graceMs);
-    case 'pause':
-      await nodes.pause(request.node);
-      return null;
-    case 'resume':
-      await nodes.resume(request.node);
-      return null;
     case 'stop':
       await nodes.stopAll(request.graceMs);
       await links[Symbol.asyncDispose]();
@@ -106,13 +102,9 @@ async function end(options: { harnessIsGone: boolean; exitCode: number }): Promi
   }
 }
 
-process.on('disconnect', () => {
-  void end({ harnessIsGone: true, exitCode: 0 });
-});
+process.on('disconnect', () => void end({ harnessIsGone: true, exitCode: 0 }));
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-  process.on(signal, () => {
-    void end({ harnessIsGone: false, exitCode: 0 });
-  });
+  process.on(signal, () => void end({ harnessIsGone: false, exitCode: 0 }));
 }
 process.on('uncaughtException', (error) => {
   process.stderr.write(`${error.stack ?? error.message}\n`);

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { glob, mkdir, mkdtemp, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { output } from '../../clusters/docker/images/command.ts';
-import { debianMirror } from '../../clusters/docker/images/debian-packages.ts';
+import { aptOptions, debianMirror } from '../../clusters/docker/images/debian-packages.ts';
 import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { Program } from './catalog.ts';
@@ -68,13 +68,7 @@ async function download(
     `Dir::Etc::sourcelist=${list}`,
     'Dir::Etc::sourceparts=-',
     `Dir::State::Lists=${scratch}/lists`,
-    `Dir::Cache=${scratch}`,
-    // With an empty dpkg status, apt lists all dependencies.
-    'Dir::State::status=/dev/null',
-    'Debug::NoLocking=1',
-    'APT::Sandbox::User=',
-    'Acquire::Retries=2',
-    'Acquire::http::Timeout=20',
+    ...aptOptions(scratch),
   ].flatMap((option) => ['-o', option]);
   const from = async (uri: string, more: string): Promise<void> => {
     onProgress?.(`fetching ${program.packages.join(', ')} (Debian ${program.suite}) from ${uri}`);

@@ -47,13 +47,10 @@ export async function unpackPackages(
   return root;
 }
 
-async function download(
-  packages: Packages,
-  scratch: string,
-  signal: AbortSignal | undefined,
-): Promise<void> {
-  const options = [
-    // With an empty dpkg status, apt downloads all dependencies. No lock is needed.
+/** Returns apt options that need no privileges, write only to `scratch`, and take no lock. */
+export function aptOptions(scratch: string): readonly string[] {
+  return [
+    // With an empty dpkg status, apt selects all dependencies.
     'Dir::State::status=/dev/null',
     'Debug::NoLocking=1',
     `Dir::Cache=${scratch}`,
@@ -61,6 +58,14 @@ async function download(
     'Acquire::Retries=2',
     'Acquire::http::Timeout=20',
   ];
+}
+
+async function download(
+  packages: Packages,
+  scratch: string,
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  const options = aptOptions(scratch);
   const fetchAll = async (more: readonly string[]): Promise<void> => {
     const flags = [...options, ...more].flatMap((option) => ['-o', option]);
     const install = ['install', '--yes', '--download-only', '--no-install-recommends'];
