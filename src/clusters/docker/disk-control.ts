@@ -4,7 +4,9 @@ import type { NodeId } from '../../contracts/names.ts';
 import { allEnded } from '../../lib/all-ended.ts';
 import { assertNever } from '../../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
-import type { DiskKeeper } from './disk-keeper.ts';
+import { filesOn } from './disk-files.ts';
+import { DiskKeeper } from './disk-keeper.ts';
+import type { PodFeature } from './pod-feature.ts';
 import type { Pods } from './pods.ts';
 
 type WriteLook = Extract<DiskLook, { type: 'write' }>;
@@ -35,6 +37,19 @@ group() {
   find /groups -type d -name "*$1*" 2>/dev/null | head -n 1
 }
 `;
+
+/** Gives each node its own disk, into which faults can be injected. */
+export const DISKS_FEATURE: PodFeature = {
+  capabilities: ['disks', 'damage'],
+  async open(site) {
+    const keeper = await DiskKeeper.open(site);
+    return {
+      controls: async (pods) => ({ disks: new KeptDisks(keeper, pods), files: filesOn(keeper) }),
+      // The devices disappear with the manager's container, which is removed by its run labels.
+      [Symbol.asyncDispose]: async () => {},
+    };
+  },
+};
 
 /** Injects faults into the disks that a `DiskManager` created. */
 export class KeptDisks implements DiskControl {

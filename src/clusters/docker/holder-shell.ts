@@ -15,7 +15,13 @@ export const OPEN_STDIN = {
   Tty: false,
 } as const;
 
-export const ATTACH_STDIO = { stream: true, stdin: true, stdout: true, stderr: true, hijack: true } as const;
+export const ATTACH_STDIO = {
+  stream: true,
+  stdin: true,
+  stdout: true,
+  stderr: true,
+  hijack: true,
+} as const;
 
 export class ScriptFailure extends Error {
   override readonly name = 'ScriptFailure';

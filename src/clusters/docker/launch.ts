@@ -1,5 +1,7 @@
-import { mkdirSync } from 'node:fs';
+import { createWriteStream, mkdirSync } from 'node:fs';
+import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
 import type { Capability, Cluster } from '../../contracts/cluster.ts';
 import { nodeId } from '../../contracts/names.ts';
 import type { ContainerLaunch, LaunchSpec } from '../../contracts/target.ts';
@@ -8,20 +10,22 @@ import { assert, defined } from '../../lib/assert.ts';
 import { firstError } from '../../lib/first-error.ts';
 import { onOneLine } from '../../lib/one-line.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { archiveData } from './data-archive.ts';
+import { CLOCK_FEATURE } from './clock-control.ts';
+import { DISKS_FEATURE } from './disk-control.ts';
 import { connectEngine, type Engine } from './engine.ts';
-import { FEATURES } from './features.ts';
 import { claimHostPorts, type HostPorts } from './host-ports.ts';
 import { ensureImage, type Image } from './images/index.ts';
 import { labelsOf } from './labels.ts';
+import { LINKS_FEATURE } from './links-feature.ts';
 import { LOOPBACK } from './loopback.ts';
 import { createNetwork, type PodNetwork } from './network.ts';
-import type { OpenFeature, PodSite } from './pod-feature.ts';
+import type { OpenFeature, PodFeature, PodSite } from './pod-feature.ts';
 import { CLIENT_PORT, createPod, DATA_DIR, PEER_PORT } from './pod.ts';
 import { Pods } from './pods.ts';
 import { urlsOf } from './reach.ts';
 import { startReaper } from './reaper/index.ts';
 import { removeRun } from './removal.ts';
+import { RESOURCE_FEATURE } from './resource-control.ts';
 
 export interface DockerClusterOptions {
   readonly container: ContainerLaunch;
@@ -47,6 +51,14 @@ export interface DockerClusterOptions {
   /** Called with a progress line for each image that must be built or fetched. */
   readonly say?: ((line: string) => void) | undefined;
 }
+
+/** All pod features, in the order in which they are opened. */
+const FEATURES: readonly PodFeature[] = [
+  LINKS_FEATURE,
+  DISKS_FEATURE,
+  CLOCK_FEATURE,
+  RESOURCE_FEATURE,
+];
 
 /** Another process may take a free port before the engine binds it, so the launch is retried. */
 const ATTEMPTS_MAX = 3;
@@ -240,4 +252,16 @@ function explained(error: unknown): unknown {
       : 'check the Docker log (journalctl -u docker) and run again',
     cause: error,
   });
+}
+
+/** Copies each node's data volume to `<node>.tar`. Stop the nodes before calling this. */
+async function archiveData(pods: Pods, directory: string): Promise<void> {
+  if (pods.created.length === 0) return;
+  await mkdir(directory, { recursive: true });
+  await Promise.all(
+    pods.created.map(async ({ node, container }) => {
+      const archive = await container.getArchive({ path: DATA_DIR });
+      await pipeline(archive, createWriteStream(join(directory, `${node}.tar`)));
+    }),
+  );
 }

@@ -1,5 +1,11 @@
 import { join } from 'node:path';
-import type { Cluster, FileControl, LinkControl, ProcessControl, UnexpectedExit } from '../../contracts/cluster.ts';
+import type {
+  Cluster,
+  FileControl,
+  LinkControl,
+  ProcessControl,
+  UnexpectedExit,
+} from '../../contracts/cluster.ts';
 import type { VersionControl } from '../../contracts/machine.ts';
 import type { Link, NodeId } from '../../contracts/names.ts';
 import { assert, defined } from '../../lib/assert.ts';
@@ -42,11 +48,7 @@ export class LocalCluster implements Cluster {
   readonly #queue = new SerialQueue();
   #nextFault = 1;
 
-  private constructor(
-    parts: LocalClusterParts,
-    supervisor: SupervisorClient,
-    exits: ExitReporter,
-  ) {
+  private constructor(parts: LocalClusterParts, supervisor: SupervisorClient, exits: ExitReporter) {
     this.#parts = parts;
     this.#supervisor = supervisor;
     this.#exits = exits;
@@ -59,7 +61,9 @@ export class LocalCluster implements Cluster {
       kill: (node) => this.#queue.run(node, () => this.#signal('kill', node)),
       stop: (node, graceNs) => {
         const request = { type: 'end', graceMs: graceNs / MILLISECOND } as const;
-        return this.#queue.run(node, () => supervisor.request({ ...request, node: this.#known(node) }));
+        return this.#queue.run(node, () =>
+          supervisor.request({ ...request, node: this.#known(node) }),
+        );
       },
       start: (node) => this.#queue.run(node, () => this.#start(node)),
       pause: (node) => this.#queue.run(node, () => this.#signal('pause', node)),

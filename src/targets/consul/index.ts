@@ -49,7 +49,6 @@ export function makeConsulTarget(): Target & LaunchableTarget {
 /** Matches Go crashes, and panics in request handlers, which the process survives. */
 const FATAL_PATTERNS = [/^(panic|fatal error): /, /\bhttp: panic serving /];
 
-
 /** Returns the guarantee that Consul's documentation gives for a consistency mode. */
 function promises(readMode: string): ConsistencyPromise {
   if (readMode === 'consistent') return { consistency: 'linearizable', models: MODELS };

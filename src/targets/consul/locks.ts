@@ -92,7 +92,9 @@ export class Locks {
   async #renew(session: string, ttlMs: number, endMs: number): Promise<Attempted> {
     const answer = await this.#put(`/v1/session/renew/${encodeURIComponent(session)}`, endMs);
     if (answer.type !== 'answer') return answer;
-    const ttl = (tryParseJson(answer.body) as readonly { readonly TTL?: unknown }[] | undefined)?.[0]?.TTL;
+    const ttl = (
+      tryParseJson(answer.body) as readonly { readonly TTL?: unknown }[] | undefined
+    )?.[0]?.TTL;
     if (typeof ttl !== 'string') return unexpected(answer.body);
     if ((ttl === '') === ttlMs >= EXPIRY_MS_MAX) return done(true);
     // The lock is unchanged.

@@ -88,7 +88,11 @@ function read(setting: string, file: string): Buffer {
   try {
     return readFileSync(file);
   } catch (cause) {
-    throw refused(`cannot read ${setting}=${file}`, errorMessage(cause), 'pass the path of a readable file');
+    throw refused(
+      `cannot read ${setting}=${file}`,
+      errorMessage(cause),
+      'pass the path of a readable file',
+    );
   }
 }
 

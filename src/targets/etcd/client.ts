@@ -44,7 +44,11 @@ function knownRequest(
   const call = callOf(model, invocation);
   const request = call === undefined ? undefined : requestOf(model, call, { isSerializable });
   if (request !== undefined) return request;
-  throw unsupportedOperationError(invocation, model, { target: 'etcd', code: 'GONG-E228', models: MODELS_KNOWN });
+  throw unsupportedOperationError(invocation, model, {
+    target: 'etcd',
+    code: 'GONG-E228',
+    models: MODELS_KNOWN,
+  });
 }
 
 async function attempt(

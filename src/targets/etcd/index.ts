@@ -15,7 +15,6 @@ import { readMetric } from '../http/metrics.ts';
 import { type Access, openAccess, readAccess, whyShutOut } from './access.ts';
 import { etcdAdmin } from './admin.ts';
 import { connectTo } from './client.ts';
-import { FATAL_PATTERNS } from './fatal.ts';
 import { Gateway, type GatewayFailure, type GatewayResult, numberOf, toBase64 } from './gateway.ts';
 import { etcdNode, requireEtcd } from './launch.ts';
 import { LaunchedNodes } from './launched-nodes.ts';
@@ -25,6 +24,21 @@ import { parseTunables, resolveSettings } from './settings.ts';
 import { STANDS_BY } from './standing-by.ts';
 
 const KEEPER = fileURLToPath(new URL('./keeper.ts', import.meta.url));
+
+/**
+ * Log lines that count as a crash under any fault. A plain `panic:` is excluded, because a removed
+ * member may panic while exiting (etcd#21966). Other panics are reported as process exits.
+ */
+const FATAL_PATTERNS: readonly RegExp[] = [
+  // A Go runtime error, for example after concurrent writes to a map.
+  /^fatal error: /,
+  // Raft has lost entries that it had acknowledged.
+  /tocommit\(\d+\) is out of range/,
+  /entry \d+ conflict with committed entry/,
+  // Members hold different data at the same revision.
+  /found data inconsistency with peers/,
+  /alarm CORRUPT raised|"alarm raised".*"CORRUPT"/,
+];
 
 export interface EtcdTarget extends Target {
   launch(request: LaunchRequest): LaunchSpec;

@@ -235,5 +235,10 @@ function linesOf(headers: Readonly<Record<string, string>>): string {
 /** When all addresses of a host fail, Node emits an AggregateError with an empty message. */
 function reasonOf(error: Error): string {
   const errors: readonly unknown[] = error instanceof AggregateError ? error.errors : [];
-  return [error, ...errors].map(errorMessage).filter((text) => text !== '').join(', ') || error.name;
+  return (
+    [error, ...errors]
+      .map(errorMessage)
+      .filter((text) => text !== '')
+      .join(', ') || error.name
+  );
 }

@@ -1,12 +1,14 @@
 import { existsSync } from 'node:fs';
-import { glob, mkdir, mkdtemp, writeFile } from 'node:fs/promises';
+import { glob, mkdir, mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { output } from '../../clusters/docker/images/command.ts';
 import { aptOptions, debianMirror } from '../../clusters/docker/images/debian-packages.ts';
+import { defined } from '../../lib/assert.ts';
 import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { Program } from './catalog.ts';
-import { directoryOf, findProgram } from './find.ts';
+import { directoryOf, fileIn, findProgram } from './find.ts';
+import { relocate } from './relocate.ts';
 
 export interface FetchOptions {
   readonly signal?: AbortSignal | undefined;

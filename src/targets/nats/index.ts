@@ -1,17 +1,47 @@
+import type { Client } from '../../contracts/client.ts';
 import type {
+  ConnectOptions,
   ConsistencyPromise,
   LaunchableTarget,
+  LaunchRequest,
+  LaunchSpec,
   PromiseContext,
   Target,
 } from '../../contracts/target.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { defineSettings } from '../define-settings.ts';
-import { requireProgram } from '../install/find.ts';
+import { type FoundProgram, requireProgram } from '../install/find.ts';
 import { debianVersions } from '../install/versions.ts';
-import { connectTo, MODELS } from './client.ts';
-import { natsNode } from './launch.ts';
+import { stepwiseClient } from '../stepwise/client.ts';
+import { compareAndSet, readDirect, readFromLeader, write } from './bucket.ts';
+import { type Ask, Connection } from './connection.ts';
 import { StreamProbe } from './probe.ts';
+import { dequeue, enqueue } from './queues.ts';
 import { BUCKET, QUEUES } from './streams.ts';
+
+const MODELS: readonly string[] = ['register', 'cas-register', 'queue'];
+
+/** Creates a client of one server, which routes requests to the stream. */
+function connectTo(url: string, { readMode, model }: ConnectOptions): Client {
+  const connection = new Connection(url);
+  const read = readMode === 'direct' ? readDirect : readFromLeader;
+  return stepwiseClient({
+    target: 'nats',
+    model,
+    models: MODELS,
+    connection,
+    perform(call, endMs) {
+      const ask: Ask = (request) => connection.ask(request, endMs);
+      if (call.type === 'read') return read(ask, call.key);
+      const { command } = call;
+      if (command.type === 'put') return write(ask, command.key, command.value);
+      if (command.type === 'delete') return write(ask, command.key, null);
+      if (command.type === 'cas') return compareAndSet(ask, command.key, command);
+      if (command.type === 'enqueue') return enqueue(ask, command.key, command.element);
+      return command.type === 'dequeue' ? dequeue(ask, command.key) : undefined;
+    },
+  });
+}
 
 const unknownFix = (): string => 'remove --set; to enable direct get, pass --read-mode direct';
 
@@ -55,4 +85,31 @@ function promises({ readMode, model }: PromiseContext): ConsistencyPromise {
       ? 'any replica serves reads from its own copy, which may be stale'
       : 'the leader serves reads without contacting a quorum, so they may be stale during a leader change';
   return { consistency: 'weaker', models: MODELS, allows: ['stale-read'], note };
+}
+
+/** A loopback address on which no node listens. */
+const DEAD_END = '127.0.0.2';
+
+/** Returns the command of one server with JetStream enabled. */
+function natsNode(request: LaunchRequest, { file, env }: FoundProgram): LaunchSpec {
+  const { node, dataDir, host, clientPort, peers } = request;
+  const args = [
+    '--jetstream',
+    `--server_name=${node}`,
+    `--store_dir=${dataDir}`,
+    `--addr=${host}`,
+    `--port=${clientPort}`,
+    ...(peers.length === 0 ? [] : clusterFlags(request)),
+  ];
+  return { command: file, args, env };
+}
+
+function clusterFlags({ host, peerPort, peers }: LaunchRequest): readonly string[] {
+  return [
+    '--cluster_name=gong',
+    `--cluster=nats://${host}:${peerPort}`,
+    `--routes=${peers.map((peer) => `nats://${peer.host}:${peer.port}`).join(',')}`,
+    // Servers gossip and dial advertised addresses, and a real one would bypass the links.
+    `--cluster_advertise=${DEAD_END}:${peerPort}`,
+  ];
 }

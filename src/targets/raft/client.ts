@@ -42,7 +42,11 @@ export function connectTo(url: string, { readMode, model, inSessions }: ConnectO
 function knownCall(model: string, invocation: Invocation): Call {
   const call = callOf(model, invocation);
   if (call !== undefined) return call;
-  throw unsupportedOperationError(invocation, model, { target: 'raft', code: 'GONG-E054', models: MODELS_KNOWN });
+  throw unsupportedOperationError(invocation, model, {
+    target: 'raft',
+    code: 'GONG-E054',
+    models: MODELS_KNOWN,
+  });
 }
 
 function attemptedOf(call: Call, result: Exchange): Attempted {

@@ -7,7 +7,6 @@ import type { Exchange } from '../tcp/connection.ts';
 import { unsupportedOperationError } from '../unsupported-operation.ts';
 import { commandOf, MODELS } from './commands.ts';
 import { Connection, countdown } from './connection.ts';
-import { isDefinite } from './errors.ts';
 import { isRefusal, type Reply } from './reply.ts';
 
 const TARGET = { target: 'redis', code: 'GONG-E405', models: MODELS };
@@ -25,7 +24,8 @@ export function connectTo(
     async invoke(invocation, deadlineNs) {
       const call = MODELS.includes(model) ? callOf(model, invocation) : undefined;
       const command = call === undefined ? undefined : commandOf(call, readMode);
-      if (call === undefined || command === undefined) throw unsupportedOperationError(invocation, model, TARGET);
+      if (call === undefined || command === undefined)
+        throw unsupportedOperationError(invocation, model, TARGET);
       const isCompared = call.type === 'command' && call.command.type === 'cas';
       const leftNs = countdown(deadlineNs);
       const attempted = attemptedBy(await connection.exchange(command, deadlineNs), isCompared);
@@ -72,4 +72,23 @@ function attemptedBy(exchange: Exchange<Reply>, isCompared: boolean): Attempted 
   if (typeof reply === 'object' && reply !== null)
     return { type: 'unknown', error: 'unexpected array reply' };
   return { type: 'ok', value: reply, applied: !isCompared || reply === 1, served: {} };
+}
+
+/**
+ * Error prefixes that prove that a command had no effect, each with its reason. After any other
+ * error, including unknown ones, it may have had one. Source: `processCommand` in `server.c` of
+ * Redis 7.0, which checks all of these before it runs a command.
+ */
+const DEFINITE: ReadonlyMap<string, string> = new Map([
+  ['READONLY', 'a replica rejects commands that might write'],
+  ['LOADING', 'a server that has just started loads its data first'],
+  ['MASTERDOWN', 'a replica that must not serve stale data has lost its primary'],
+  ['NOREPLICAS', 'the primary has fewer replicas than it requires'],
+  ['MISCONF', 'the server cannot persist data and rejects writes'],
+  ['NOAUTH', 'authentication is checked first'],
+]);
+
+/** Returns whether this error proves that the command had no effect. */
+function isDefinite(refusal: string): boolean {
+  return DEFINITE.has(refusal.split(' ')[0] ?? '');
 }

@@ -27,7 +27,11 @@ export function operationOf(model: string, invocation: Invocation): Operation {
     ? onRegister(invocation)
     : transactionOf(model, invocation);
   if (operation !== undefined) return operation;
-  throw unsupportedOperationError(invocation, model, { target: 'SQL', code: 'GONG-E465', models: MODELS });
+  throw unsupportedOperationError(invocation, model, {
+    target: 'SQL',
+    code: 'GONG-E465',
+    models: MODELS,
+  });
 }
 
 function onRegister({ f, key = '', value }: Invocation): Operation | undefined {

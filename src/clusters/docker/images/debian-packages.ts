@@ -1,8 +1,9 @@
 import { existsSync } from 'node:fs';
-import { glob, mkdir, readFile, writeFile } from 'node:fs/promises';
+import { glob, mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { errorMessage } from '../../../lib/text.ts';
 import { UserError } from '../../../lib/user-error.ts';
+import { output } from './command.ts';
 
 /** The Debian packages that an image needs. */
 export interface Packages {

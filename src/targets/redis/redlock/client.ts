@@ -2,8 +2,8 @@ import type Redlock from 'redlock';
 import type { Json } from '../../../../checker/index.ts';
 import type { Client, Completion, Invocation } from '../../../contracts/client.ts';
 import { Connection, countdown } from '../connection.ts';
+import { isRefusal, type Reply } from '../reply.ts';
 import type { Grants } from './grants.ts';
-import { ScriptServer } from './server.ts';
 
 /** Every Redlock lock expires, so 30 days, longer than any run, stands for "never". */
 const FOR_GOOD_MS = 30 * 24 * 3_600_000;
@@ -114,4 +114,37 @@ function votesOf(servers: readonly ScriptServer[]): string {
   const error = answers.find((one) => one instanceof Error);
   const votes = `${answers.filter((one) => one === 1).length} of ${servers.length} servers agreed`;
   return error === undefined ? votes : `${votes} (${error.message})`;
+}
+
+type Words = readonly Redlock.EvalArg[];
+type Callback = (error: Error | null, reply: Reply) => void;
+
+/** Adapts a Redis connection to the library's interface for one operation, without retries. */
+class ScriptServer implements Redlock.CompatibleRedisClient {
+  /** The reply or error of the operation's first script. */
+  first: Reply | Error | undefined;
+  readonly #connection: Connection;
+  readonly #timeoutNs: () => number;
+
+  constructor(connection: Connection, timeoutNs: () => number) {
+    this.#connection = connection;
+    this.#timeoutNs = timeoutNs;
+  }
+
+  evalsha(hash: string, args: Words, callback: Callback): void {
+    void this.#run(['EVALSHA', hash, ...args], callback);
+  }
+
+  eval(args: Words, callback?: Callback): void {
+    void this.#run(['EVAL', ...args], callback);
+  }
+
+  async #run(words: Words, callback?: Callback): Promise<void> {
+    const sent = await this.#connection.exchange(words.map(String), this.#timeoutNs());
+    const reply = sent.type === 'reply' ? sent.reply : { refusal: sent.error };
+    const error = isRefusal(reply) ? new Error(reply.refusal) : null;
+    // After NOSCRIPT, the library sends the full script.
+    if (error?.message.startsWith('NOSCRIPT') !== true) this.first ??= error ?? reply;
+    callback?.(error, error === null ? reply : null);
+  }
 }
