@@ -77,9 +77,7 @@ const readsOld: ClientBug = {
 /** Transaction workloads never write a negative number. */
 const INVENTED = -1;
 
-/**
- * The client bug for transactions. Weak isolation levels allow stale reads, but none allows this.
- */
+/** The client bug for transactions. Weak isolation allows stale reads, but never this. */
 export const INVENTS_VALUES: ClientBug = {
   name: 'client-invents-values',
   clientSees: `one read in ${EVERY} within transactions returns a value that was never written`,

@@ -38,9 +38,7 @@ export function withKeyPrefix(target: Target, prefix: string): Target {
   };
 }
 
-/**
- * Detects a transaction with a key in each micro-operation: `[["append","k1",5],["r","k2",null]]`.
- */
+/** Detects a transaction with a key in each step: `[["append","k1",5],["r","k2",null]]`. */
 export function hasKeysInParts({ f, key }: Invocation): boolean {
   return f === 'txn' && key === undefined;
 }

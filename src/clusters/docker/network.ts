@@ -14,9 +14,7 @@ export interface PodNetwork extends AsyncDisposable {
 }
 
 const GUEST = 2;
-/**
- * Lower addresses are for the gateway and a guest container. Pod nN gets 10 + N for readability.
- */
+/** Lower addresses are for the gateway and a guest container. Pod nN gets host number 10 + N. */
 const FIRST_POD = 11;
 /** The engine may reject subnets that look free from here, but not this many by chance. */
 const ATTEMPTS_MAX = 16;

@@ -153,9 +153,7 @@ export class NodeContainer {
     await withTimeLimit(life.gone, limitMs, `${node} did not exit after ${signal}`);
   }
 
-  /**
-   * Call this before starting, so that no output is lost. `ended` resolves when the output ends.
-   */
+  /** Call this before the start, so that no output is lost. `ended` resolves at end of output. */
   async #openLog(): Promise<{ readonly ended: Promise<void> }> {
     const { docker, container, logFile } = this.#parts;
     const stream = await container.attach({ ...ATTACH_STDIO });

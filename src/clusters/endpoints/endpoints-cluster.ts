@@ -5,10 +5,7 @@ import { defined } from '../../lib/assert.ts';
 /** An external cluster supports only faults that the user's scripts inject. */
 export const ENDPOINTS_CAPABILITIES: readonly Capability[] = ['hooks'];
 
-/**
- * Wraps a running cluster that Gong neither starts nor stops. Nodes are named n1, n2, … by URL
- * order.
- */
+/** Wraps a cluster that Gong neither starts nor stops. Nodes are named n1, n2, … by URL order. */
 export function endpointsCluster(urls: readonly string[]): Cluster {
   const nodes = urls.map((_, i) => nodeId(`n${i + 1}`));
   return {

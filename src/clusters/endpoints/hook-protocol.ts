@@ -26,8 +26,6 @@ export type ToGuardian =
 
 export type FromGuardian =
   | { readonly type: 'ready' }
-  /**
-   * Sent before the script starts, so that Gong can kill its process group if the watchdog dies.
-   */
+  /** Sent before the script starts, so that Gong can kill it if the watchdog dies. */
   | { readonly type: 'called'; readonly id: number; readonly pid: number }
   | { readonly type: 'ended'; readonly id: number; readonly end: ScriptEnd };

@@ -167,9 +167,7 @@ export class Hooks implements HookControl, AsyncDisposable {
     );
   }
 
-  /**
-   * Runs a script and kills it on abort. Call this from the queue, or it may kill another script.
-   */
+  /** Runs a script and kills it on abort. Outside the queue, this could kill another script. */
   async #untilAborted(script: string, words: readonly string[]): Promise<Called> {
     const { signal } = this.#options;
     const kill = (): void => this.#guardian.killCurrent();

@@ -68,9 +68,7 @@ export class LinkGate {
     this.#delay = longest(this.#delays);
   }
 
-  /**
-   * Returns the `performance.now()` time at which to forward data that arrives now, or 0 for now.
-   */
+  /** Returns the `performance.now()` time at which to forward new data, or 0 for immediately. */
   dueMs(): number {
     if (this.#delay === undefined) return 0;
     const { delayNs, jitterNs } = this.#delay;

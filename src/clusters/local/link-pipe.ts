@@ -116,9 +116,7 @@ export class Pipe {
     if (!this.#isFull && this.#source.isPaused()) this.#source.resume();
   }
 
-  /**
-   * Dequeues as much of the next chunk as the bandwidth allows, or undefined if the link is busy.
-   */
+  /** Dequeues as much of the next chunk as the bandwidth allows, or nothing on a busy link. */
   #take(next: Buffer): Buffer | undefined {
     const { bytesPerSecond } = this.#gate;
     const isWhole = bytesPerSecond === undefined || next.length <= PORTION_BYTES;

@@ -85,9 +85,7 @@ function toFailure(error: unknown): Failure {
   };
 }
 
-/**
- * Kills all nodes and exits. Directories are removed only if the harness can no longer read them.
- */
+/** Kills all nodes and exits. Directories are removed only if the harness has died. */
 async function end(options: { harnessIsGone: boolean; exitCode: number }): Promise<void> {
   if (isEnding) return;
   isEnding = true;

@@ -31,9 +31,7 @@ interface TxnResponse {
   readonly Errors?: readonly { readonly What?: unknown }[];
 }
 
-/**
- * A client for one server's HTTP API. It never retries. `endMs` is a `performance.now()` deadline.
- */
+/** A client for one server's HTTP API, without retries. `endMs` is a `performance.now()` time. */
 export class Api {
   readonly #connection: Connection;
 

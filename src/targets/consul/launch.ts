@@ -76,9 +76,7 @@ export function hasGrpcTlsPort({ file, env }: FoundProgram): boolean {
   return major === undefined || Number(major) > 1 || (major === '1' && Number(minor) >= 14);
 }
 
-/**
- * Each node has its own address, and the port below its server port is in the `--base-port` range.
- */
+/** The port below the server port is in the `--base-port` range, and free on this address. */
 function gossipPort(serverPort: number): number {
   return serverPort - 1;
 }

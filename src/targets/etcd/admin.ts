@@ -64,9 +64,7 @@ interface Member {
   readonly id: string;
   readonly name: string;
   readonly peerUrl: string;
-  /**
-   * True once the member has published its name. Before that it counts for quorum but cannot vote.
-   */
+  /** True once the member has published its name. Until then it counts but cannot vote. */
   readonly hasBegun: boolean;
 }
 

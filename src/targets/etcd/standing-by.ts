@@ -11,9 +11,7 @@ export interface KeptNode {
   readonly clientPort: number;
   /** All etcd flags except the `--initial-cluster` ones. */
   readonly flags: readonly string[];
-  /**
-   * The `--initial-cluster` value for a founding member, or null for a node that is added later.
-   */
+  /** The `--initial-cluster` value of a founding member, or null for a node added later. */
   readonly founders: string | null;
   /** The URL of each other node by name, such as `http://10.0.0.2:7200`. */
   readonly peers: Readonly<Record<string, string>>;

@@ -46,10 +46,7 @@ interface Asked {
  */
 export class Connection implements AsyncDisposable {
   readonly #url: URL;
-  /**
-   * The request text after the path. Headers use the conventional case, which some servers parse
-   * faster.
-   */
+  /** The request text after the path. Some servers must normalize unconventional header case. */
   readonly #version: string;
   readonly #secureContext: tls.SecureContext | undefined;
   #socket: net.Socket | undefined;

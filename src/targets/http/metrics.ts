@@ -1,8 +1,6 @@
 import { Connection } from './connection.ts';
 
-/**
- * Reads an unlabelled Prometheus metric from `/metrics`. Returns undefined if it is unavailable.
- */
+/** Reads an unlabelled Prometheus metric from `/metrics`, or undefined if it is unavailable. */
 export async function readMetric(
   url: string,
   name: string,

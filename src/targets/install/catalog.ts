@@ -131,9 +131,7 @@ export function versionsOf(target: string): readonly string[] {
     .toSorted((a, b) => a.localeCompare(b, 'en', { numeric: true }));
 }
 
-/**
- * Looks up a target's program. An explicit version is never taken from PATH, which may hold any.
- */
+/** Looks up a target's program. An explicit version never comes from PATH, which may hold any. */
 export function programOf(target: string, version?: string): Program | undefined {
   // Redlock is a client library whose nodes are Redis servers.
   const name = target === 'redlock' ? 'redis' : target;

@@ -28,9 +28,7 @@ async function makeLinksRelative(root: string, folder: string = root): Promise<v
   }
 }
 
-/**
- * A C library works only with its own loader, so a script starts the program through that loader.
- */
+/** A C library works only with its own loader, so a script starts the program through it. */
 async function writeLauncher(parts: {
   readonly root: string;
   readonly file: string;

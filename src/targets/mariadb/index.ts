@@ -23,9 +23,7 @@ const EARLY_VISIBILITY: Weakness = {
   faults: CRASH_FAULTS,
 };
 
-/**
- * Creates the MariaDB target: one server, or a Galera cluster in which every node accepts writes.
- */
+/** Creates the MariaDB target: one server, or a multi-primary Galera cluster. */
 export function makeMariadbTarget(): Target {
   return sqlTarget({
     name: 'mariadb',
@@ -50,9 +48,7 @@ export function makeMariadbTarget(): Target {
   });
 }
 
-/**
- * Creates the TiDB target. Its repeatable read is snapshot isolation, and it has no serializable.
- */
+/** Creates the TiDB target. Repeatable read, its strongest level, is snapshot isolation. */
 export function makeTidbTarget(): Target {
   return sqlTarget({
     name: 'tidb',

@@ -12,9 +12,7 @@ export interface Reply {
   readonly state?: object;
   readonly cluster?: {
     readonly leader?: string;
-    /**
-     * `active` is the time in nanoseconds since the leader heard from the replica, or 0 if never.
-     */
+    /** `active` is the nanoseconds since the leader heard from the replica, or 0 if never. */
     readonly replicas?: readonly { readonly name?: string; readonly active?: number }[];
   };
 }

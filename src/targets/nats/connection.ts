@@ -5,9 +5,7 @@ export interface Request {
   readonly subject: string;
   readonly body?: string;
   readonly headers?: Readonly<Record<string, string>>;
-  /**
-   * False if the request has no effect visible in a history, so that a lost response is a `fail`.
-   */
+  /** False if the request has no effect visible in a history. A lost response is then `fail`. */
   readonly isChange: boolean;
 }
 

@@ -21,9 +21,7 @@ export class StreamProbe {
   watched: Stream = BUCKET;
   readonly #terms = new Terms();
   readonly #urls = new Set<string>();
-  /**
-   * Streams that have had a leader. A lost stream is not recreated, as that would hide the loss.
-   */
+  /** Streams that have had a leader. Recreating a lost stream would hide the loss. */
   readonly #seen = new Set<Stream>();
   readonly #createdAtMs = new Map<Stream, number>();
   #creationError: NonNullable<Reply['error']> | undefined;

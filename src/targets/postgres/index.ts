@@ -58,10 +58,7 @@ export function makePostgresTarget(): Target {
   });
 }
 
-/**
- * CockroachDB documents linearizable keys and serializable, but not strictly serializable,
- * transactions.
- */
+/** CockroachDB documents linearizable keys and serializability, but not strict serializability. */
 export function makeCockroachTarget(): Target {
   return sqlTarget({
     ...COMMON,

@@ -42,9 +42,7 @@ export async function accessFor(user: string, programs: Programs, home: string):
   };
 }
 
-/**
- * Copies the programs, because they locate their files by real path and cannot use a descriptor.
- */
+/** Copies the programs, which locate their files by real path and cannot use a descriptor. */
 async function reachable(programs: Programs): Promise<Programs> {
   const { root, folder, env, moreFolders = [] } = programs;
   if (root === undefined) return programs;

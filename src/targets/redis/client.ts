@@ -11,9 +11,7 @@ import { isRefusal, type Reply } from './reply.ts';
 
 const TARGET = { target: 'redis', code: 'GONG-E405', models: MODELS };
 
-/**
- * Creates a client of one server. @param wait - the number of replicas that must confirm a write
- */
+/** Creates a client of one server. Each write waits for `wait` replicas to confirm it. */
 export function connectTo(
   url: string,
   { readMode, model }: ConnectOptions,
@@ -40,10 +38,7 @@ export function connectTo(
   };
 }
 
-/**
- * Returns an error unless enough replicas confirm. `WAIT` must directly follow the write on its
- * socket.
- */
+/** Returns an error unless enough replicas confirm. `WAIT` covers only its own socket's writes. */
 async function whyUnconfirmed(
   connection: Connection,
   replicas: number,

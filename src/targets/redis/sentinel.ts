@@ -36,9 +36,7 @@ export interface Watched {
   readonly otherSentinels: readonly Place[];
 }
 
-/**
- * Returns a Sentinel's initial configuration. It lists all nodes, so no fault precedes discovery.
- */
+/** Lists all nodes in a Sentinel's first configuration, so that no fault precedes discovery. */
 export function sentinelConfig(
   { own, primary, replicas, otherSentinels }: Watched,
   { sentinels, downAfterNs }: RedisTunables,

@@ -61,9 +61,7 @@ export function addressesOf({
   return { announcedBy, sourceOf, planFor };
 }
 
-/**
- * Derives a loopback address from a port that this cluster owns. Linux routes all of 127.0.0.0/8.
- */
+/** Derives a loopback address from a port that the cluster owns. Linux routes all of 127/8. */
 export function addressAt(port: number, last: number): string {
   return `127.${64 + (port >> 9)}.${(port >> 1) & 255}.${last}`;
 }

@@ -24,9 +24,7 @@ export class Steps {
     process.stdin.on('close', () => this.#stop('SIGKILL')).resume();
   }
 
-  /**
-   * Resolves to the exit code, which is 128 plus the signal number if a signal ended the program.
-   */
+  /** Resolves to the exit code, or to 128 plus the signal number if a signal ended the program. */
   async run(command: string, args: readonly string[], input: string = ''): Promise<number> {
     const { descriptors = [], stopSignal: _, ...options } = this.#options;
     const child = spawn(command, args, {

@@ -11,9 +11,7 @@ export interface RudeServer extends AsyncDisposable {
   readonly idle: () => Promise<void>;
 }
 
-/**
- * Starts a TCP server that gives `handle` full control of each socket, to test connection faults.
- */
+/** Starts a TCP server that gives `handle` full control of each socket, to inject faults. */
 export async function startRudeServer(handle: (socket: net.Socket) => void): Promise<RudeServer> {
   const seen: string[] = [];
   const sockets = new Set<net.Socket>();

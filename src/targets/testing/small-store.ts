@@ -5,9 +5,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 export interface PlantedFaults {
   /** Every nth write is acknowledged but lost. */
   readonly loseEvery?: number;
-  /**
-   * Every `everyMs`, the store stalls for `forMs`, and then handles the queued requests in order.
-   */
+  /** Every `everyMs`, the store stalls for `forMs` and then handles queued requests in order. */
   readonly stall?: { readonly everyMs: number; readonly forMs: number };
   /** The duration of each operation, so that the clients and not the machine limit the rate. */
   readonly serviceMs?: number;

@@ -1,8 +1,6 @@
 /** Jute, ZooKeeper's record encoding: big-endian numbers, and length-prefixed strings and lists. */
 
-/**
- * A number is a 32-bit integer, a bigint is a 64-bit integer, and a string may also be a buffer.
- */
+/** A number is a 32-bit integer, a bigint a 64-bit integer, and a string a text or buffer. */
 export type Field = number | bigint | boolean | string;
 
 /** Encodes fields as one length-prefixed packet. */

@@ -25,7 +25,6 @@ export async function dequeue(ask: Ask, path: string): Promise<Attempted> {
     valueOf(removed);
     return done(content);
   }
-  // Other clients took all listed elements, but more may have arrived. The deadline ends the
-  // retries.
+  // Other clients took all listed elements, but more may have arrived. Retry until the deadline.
   return dequeue(ask, path);
 }

@@ -4,9 +4,7 @@ import type { Field, Reader } from './jute.ts';
 export interface Request<T> {
   readonly opCode: number;
   readonly fields: readonly Field[];
-  /**
-   * False if the request has no effect visible in a history, so that a lost response is a `fail`.
-   */
+  /** False if the request has no effect visible in a history. A lost response is then `fail`. */
   readonly isChange: boolean;
   /** Parses the body of a response whose header has no error. */
   readonly read: (reader: Reader) => Answer<T>;

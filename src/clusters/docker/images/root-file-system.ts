@@ -13,9 +13,7 @@ import path from 'node:path';
 import { assert } from '../../../lib/assert.ts';
 import { output } from './command.ts';
 
-/**
- * Copies programs from unpacked packages into a layer, with only the shared libraries they need.
- */
+/** Copies programs and the shared libraries that they need from unpacked packages to a layer. */
 export class RootFileSystem {
   readonly #from: string;
   readonly #to: string;

@@ -117,9 +117,7 @@ class LifeLine {
     this.#message = message;
   }
 
-  /**
-   * Resolves when the reaper has acknowledged the label filter. Reconnects after that if needed.
-   */
+  /** Resolves when the reaper has acknowledged the label filter. Reconnects later if needed. */
   async hold(): Promise<void> {
     const deadline = performance.now() + READY_MS_MAX;
     while (!this.#isOver) {

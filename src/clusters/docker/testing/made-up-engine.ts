@@ -8,9 +8,7 @@ export interface MadeUpEngine extends AsyncDisposable {
   readonly asked: readonly string[];
 }
 
-/**
- * Starts a fake Docker API 1.55 server (after moby's `swagger.yaml`) that supports only connecting.
- */
+/** Starts a fake Docker API 1.55 server (after moby's `swagger.yaml`) for connection tests. */
 export async function madeUpEngine(
   at: { readonly path: string } | { readonly host: '127.0.0.1' | '::1' },
 ): Promise<MadeUpEngine> {

@@ -40,9 +40,7 @@ export class Informer implements AsyncDisposable {
     return after === this.#position && (this.#ended === undefined || this.#events.length > 0);
   }
 
-  /**
-   * Waits for an event at or after revision `until`. Returns the events so far, even on timeout.
-   */
+  /** Waits for an event at or after revision `until`, or a timeout. Returns the events so far. */
   async take(until: number, deadlineNs: number): Promise<Completion> {
     const { promise, resolve } = Promise.withResolvers<void>();
     const timer = setTimeout(resolve, deadlineNs / 1e6);

@@ -93,9 +93,7 @@ function sharedConfig(tunables: Tunables): object {
   };
 }
 
-/**
- * Returns the environment of the node's etcd member, which runs in the node's private directory.
- */
+/** Returns the environment of the node's etcd member, which runs in the private directory. */
 export function etcdEnvironment({ node, network }: PatroniNode): Readonly<Record<string, string>> {
   const { hosts, proxy } = network.common;
   const urlOf = (name: string): string => `https://${hosts[name]}:2380`;

@@ -49,9 +49,7 @@ export function patroniNode(request: LaunchRequest, tunables: Tunables): LaunchS
   };
 }
 
-/**
- * Creates the certificate that guards etcd and the superuser, since both allow running commands.
- */
+/** Creates the certificate that guards etcd and the superuser, which can both run commands. */
 function newIdentity({ folder, env }: Programs, hosts: readonly string[]): string {
   const args = [
     'req -x509 -config /dev/null -subj /CN=postgres -days 365',

@@ -72,8 +72,7 @@ export class LockClient implements Client {
     if (answers > servers.length / 2 && this.#grants.isHeld(key)) {
       return { type: 'ok', value: null, applied: false };
     }
-    // Redlock may deny a free lock, for example on a split vote. The lock was certainly not
-    // granted.
+    // Redlock may deny a free lock, as on a split vote. The lock was certainly not granted.
     return { type: 'fail', error: `not granted: ${votesOf(servers)}` };
   }
 }
@@ -89,9 +88,7 @@ async function release(
     : { type: 'info', error: `not released: ${votesOf(servers)}` };
 }
 
-/**
- * Returns false when the lock is lost, because the library releases it after a failed extension.
- */
+/** Returns false when the lock is lost: the library releases it after a failed extension. */
 async function isExtended(
   { redlock }: Attempt,
   lock: Redlock.Lock,
