@@ -1,5 +1,5 @@
+import { usageError } from '../lib/failure-message.ts';
 import type { Form } from '../lib/setting-forms.ts';
-import { UserError } from '../lib/user-error.ts';
 
 /** Unparsed `--set` values by their full names, such as `etcd.quota`. */
 export type RawSettings = Readonly<Record<string, string>>;
@@ -46,8 +46,7 @@ export function defineSettings<T extends object>(
   const validate = (settings: RawSettings) => {
     const unknown = Object.keys(settings).find((name) => !names.includes(name));
     if (unknown !== undefined) {
-      throw new UserError({
-        kind: 'usage',
+      throw usageError({
         code: options.unknownCode ?? code,
         what: `unknown setting ${unknown}`,
         why: `the ${target} target accepts ${names.join(', ') || 'no settings'}`,
@@ -58,8 +57,7 @@ export function defineSettings<T extends object>(
       const input = settings[name] ?? fallback;
       const value = type.parse(input);
       if (value !== undefined) return { key, name, value, resolved: format?.(value) ?? input };
-      throw new UserError({
-        kind: 'usage',
+      throw usageError({
         code,
         what: `invalid value for setting ${name}${options.hideValues === true ? '' : `=${input}`}`,
         why: `expected ${type.form} (${help})`,

@@ -1,5 +1,6 @@
 import type Dockerode from 'dockerode';
 import { errorMessage } from '../../lib/text.ts';
+import { withTimeLimit } from '../local/time-limit.ts';
 import { isThisMachine, LOOPBACK } from './loopback.ts';
 import { isOlder, isTooOld, noAnswer, noClient, noEngine, tooOld } from './no-engine.ts';
 import { findOwnContainer, type OwnContainer } from './own-container.ts';
@@ -52,14 +53,10 @@ export async function connectEngine(): Promise<Engine> {
   const testcontainers = await import('testcontainers').catch((cause: NodeJS.ErrnoException) => {
     throw cause.code === 'ERR_MODULE_NOT_FOUND' ? noClient(cause) : cause;
   });
-  const silence = Promise.withResolvers<never>();
-  const timer = setTimeout(() => silence.reject(new Error('no response')), ANSWER_MS_MAX);
   try {
-    return await Promise.race([open(testcontainers, found), silence.promise]);
+    return await withTimeLimit(open(testcontainers, found), ANSWER_MS_MAX, 'no response');
   } catch (cause) {
     throw noAnswer([found], errorMessage(cause), cause);
-  } finally {
-    clearTimeout(timer);
   }
 }
 

@@ -23,16 +23,6 @@ export const ATTACH_STDIO = {
   hijack: true,
 } as const;
 
-export class ScriptFailure extends Error {
-  override readonly name = 'ScriptFailure';
-  readonly code: number;
-
-  constructor(code: number, output: string) {
-    super(`${output.trim() === '' ? 'no output' : output.trim().slice(0, 400)} (exit ${code})`);
-    this.code = code;
-  }
-}
-
 /**
  * The shell of a pause container, driven through its stdin and stdout. A round trip takes 2 ms,
  * compared with 50 ms for `docker exec`. When this process dies, stdin closes and the container
@@ -74,7 +64,7 @@ export class HolderShell {
    * Queues a `sh` script and returns its combined stdout and stderr.
    *
    * @param limitMs - the timeout, excluding time in the queue
-   * @throws ScriptFailure when the exit code is not 0
+   * @throws when the exit code is not 0
    */
   run(script: string, limitMs: number = ANSWER_LIMIT_MS): Promise<string> {
     const turn = this.#turn.then(() => this.#run(script, limitMs));
@@ -94,13 +84,10 @@ export class HolderShell {
     };
     this.#stream.write(`{\n${script}\n} 2>&1 </dev/null\necho "${mark} $?"\n`);
     this.#onOutput();
-    const [all, output = '', code] = await withTimeLimit(
-      answer.promise,
-      limitMs,
-      "the pod's shell did not respond",
-    );
+    const what = "the pod's shell did not respond";
+    const [all, output = '', code] = await withTimeLimit(answer.promise, limitMs, what);
     this.#output = this.#output.slice(all.length);
-    if (code !== '0') throw new ScriptFailure(Number(code), output);
-    return output;
+    if (code === '0') return output;
+    throw new Error(`${output.trim().slice(0, 400) || 'no output'} (exit ${code})`);
   }
 }

@@ -112,8 +112,6 @@ async function launch(engine: Engine, options: DockerClusterOptions): Promise<Cl
     nodes,
     name: clusterId,
     labels,
-    uses,
-    dataDir: DATA_DIR,
     volumeOf: (node) => `${clusterId}-${node}`,
     image: async (name) => (await ensureImage(engine, name, { onProgress })).id,
   };

@@ -5,7 +5,7 @@ import { UserError } from '../../lib/user-error.ts';
 import type { Engine } from './engine.ts';
 import { addressIn, formatSubnet, freeSubnets, parseSubnet, routesOfHost } from './subnets.ts';
 
-export interface PodNetwork extends AsyncDisposable {
+export interface PodNetwork {
   readonly name: string;
   /** Returns the IP address of the pod with this zero-based index. */
   addressOf(pod: number): string;
@@ -45,14 +45,7 @@ export async function createNetwork(
         join: async (Container) => {
           const IPAMConfig = { IPv4Address: addressIn(subnet, GUEST) };
           await network.connect({ Container, EndpointConfig: { IPAMConfig } });
-          return {
-            [Symbol.asyncDispose]: async () => {
-              await network.disconnect({ Container, Force: true });
-            },
-          };
-        },
-        [Symbol.asyncDispose]: async () => {
-          await network.remove();
+          return { [Symbol.asyncDispose]: () => network.disconnect({ Container, Force: true }) };
         },
       };
     } catch (error) {

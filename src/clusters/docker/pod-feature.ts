@@ -28,11 +28,7 @@ export interface PodSite {
   readonly name: string;
   /** The labels for all Docker resources of this cluster. */
   readonly labels: Record<string, string>;
-  /** The capabilities that the fault plan needs. */
-  readonly uses: ReadonlySet<Capability>;
-  /** The data directory inside a node's container. */
-  readonly dataDir: string;
-  /** Returns the name of the volume that is mounted at `dataDir`. */
+  /** Returns the name of the volume that holds a node's data. */
   volumeOf(node: NodeId): string;
   /** Returns the id of the named image, building the image if necessary. */
   image(name: string): Promise<string>;

@@ -3,7 +3,7 @@ import type { VersionChange, VersionControl } from '../../contracts/machine.ts';
 import type { NodeId } from '../../contracts/names.ts';
 import type { LaunchSpec } from '../../contracts/target.ts';
 import { defined } from '../../lib/assert.ts';
-import { UserError } from '../../lib/user-error.ts';
+import { usageError } from '../../lib/failure-message.ts';
 
 /** The command for each node's next start. */
 export interface NodeCommands {
@@ -24,8 +24,7 @@ export function nodeCommands(
   if (change === undefined) return { specs: specsOf() };
   const byAge = { older: specsOf(change.older), newer: specsOf(change.newer) };
   if (isDeepStrictEqual(byAge.older, byAge.newer)) {
-    throw new UserError({
-      kind: 'usage',
+    throw usageError({
       code: 'GONG-E521',
       what: `versions ${change.older} and ${change.newer} are started by the same command`,
       why: 'the run would only restart nodes and would not test an upgrade',

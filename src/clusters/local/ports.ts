@@ -98,7 +98,7 @@ export async function claimPorts(
   const claims: Server[] = [];
   const free: number[] = [];
   const release = async (): Promise<void> => {
-    await Promise.all(claims.splice(0).map(closed));
+    await Promise.all(claims.splice(0).map((server) => server[Symbol.asyncDispose]()));
   };
   for (let i = 0; i < BLOCKS && free.length < count; i++) {
     const first = SEARCH_FROM + ((start + i) % BLOCKS) * BLOCK;
@@ -162,7 +162,7 @@ function rolesOf(layout: PortLayout): readonly { readonly port: number; readonly
 export async function bindError(port: number): Promise<Error | undefined> {
   const server = await bound(port);
   if (server instanceof Error) return server;
-  await closed(server);
+  await server[Symbol.asyncDispose]();
   return undefined;
 }
 
@@ -171,16 +171,6 @@ function bound(port: number): Promise<Server | Error> {
   return new Promise((resolve) => {
     const server = createServer((connection) => connection.destroy());
     server.once('error', resolve);
-    server.listen({ host: HOST, port }, () => {
-      resolve(server.unref());
-    });
-  });
-}
-
-function closed(server: Server): Promise<void> {
-  return new Promise((resolve) => {
-    server.close(() => {
-      resolve();
-    });
+    server.listen({ host: HOST, port }, () => resolve(server.unref()));
   });
 }

@@ -1,14 +1,14 @@
 import { ANOMALY_KINDS } from '../../contracts/anomaly.ts';
 import type { ConsistencyPromise, TargetAdmin, TargetDefinition } from '../../contracts/target.ts';
+import { usageError } from '../../lib/failure-message.ts';
 import type { NodeRole } from '../../lib/roles.ts';
-import { UserError } from '../../lib/user-error.ts';
+import type { UserError } from '../../lib/user-error.ts';
 
 const SHAPE = 'see docs/own-store.md';
 
 /** Returns the error for a target member that is missing or has the wrong type. */
 function badMember(file: string, member: string, why: string): UserError {
-  return new UserError({
-    kind: 'usage',
+  return usageError({
     code: 'GONG-E143',
     what: `${file}: target.${member} ${why}`,
     why: 'Gong cannot use the target without a valid value',
@@ -18,8 +18,7 @@ function badMember(file: string, member: string, why: string): UserError {
 
 /** Returns the error for an unknown target member, which would otherwise be ignored silently. */
 function unknownMember(file: string, member: string, known: readonly string[]): UserError {
-  return new UserError({
-    kind: 'usage',
+  return usageError({
     code: 'GONG-E143',
     what: `${file}: target.${member} is not a known member`,
     why: `the known members are ${known.join(', ')}; a misspelled one would be ignored silently`,
@@ -58,7 +57,11 @@ const MEMBERS: readonly (readonly [
   ['admin', 'object of functions', true],
 ];
 
-const ADMIN: readonly (keyof TargetAdmin)[] = ['members', 'changeMembers', 'transferLeadership'];
+const ADMIN: readonly string[] = [
+  'members',
+  'changeMembers',
+  'transferLeadership',
+] satisfies (keyof TargetAdmin)[];
 
 /**
  * Validates the export of a target file.
@@ -67,8 +70,7 @@ const ADMIN: readonly (keyof TargetAdmin)[] = ['members', 'changeMembers', 'tran
  */
 export function asDefinition(file: string, exported: unknown): TargetDefinition {
   if (typeof exported !== 'object' || exported === null) {
-    throw new UserError({
-      kind: 'usage',
+    throw usageError({
       code: 'GONG-E143',
       what: `${file}: the target is ${exported === null ? 'null' : `a ${typeof exported}`}, not an object`,
       why: 'a target must be an object with functions, promises, probe and connect',
@@ -88,13 +90,13 @@ export function asDefinition(file: string, exported: unknown): TargetDefinition 
     throw unknownMember(file, unknown[0], known);
   }
   const definition = exported as TargetDefinition;
-  const strange = Object.keys(definition.admin ?? {}).find((name) => !isOneOf(name, ADMIN));
+  const strange = Object.keys(definition.admin ?? {}).find((name) => !ADMIN.includes(name));
   if (strange !== undefined) throw unknownMember(file, `admin.${strange}`, ADMIN);
   if (definition.roles !== undefined) checkRoles(file, definition.roles);
   return definition;
 }
 
-const ROLE: readonly (keyof NodeRole)[] = ['name', 'nodes', 'servesClients'];
+const ROLE: readonly string[] = ['name', 'nodes', 'servesClients'] satisfies (keyof NodeRole)[];
 
 function checkRoles(file: string, list: readonly unknown[]): void {
   const roles = list.map((role, i) => asRole(file, `roles[${i}]`, role));
@@ -117,7 +119,7 @@ function asRole(file: string, member: string, role: unknown): Record<string, unk
   if (!isRecord(role) || !isOfKind(role['name'], 'string')) {
     throw badMember(file, member, 'must be an object with a name');
   }
-  const strange = Object.keys(role).find((name) => !isOneOf(name, ROLE));
+  const strange = Object.keys(role).find((name) => !ROLE.includes(name));
   if (strange !== undefined) throw unknownMember(file, `${member}.${strange}`, ROLE);
   const { nodes = 1, servesClients = true } = role;
   if (!Number.isInteger(nodes) || Number(nodes) < 1) {
@@ -125,10 +127,6 @@ function asRole(file: string, member: string, role: unknown): Record<string, unk
   }
   if (typeof servesClients === 'boolean') return role;
   throw badMember(file, `${member}.servesClients`, 'must be a boolean');
-}
-
-function isOneOf(name: string, known: readonly string[]): boolean {
-  return known.includes(name);
 }
 
 function isLiteral(value: object): boolean {

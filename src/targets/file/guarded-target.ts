@@ -57,21 +57,19 @@ export function guardedTarget(
     answersAlone,
     promises: (context) => promisesOf(definition, code, context),
     resolveSettings: (settings) => resolveSettings(definition, code, settings),
-    ...(definition.launch === undefined
-      ? {}
-      : {
-          launch(request: LaunchRequest) {
-            const found = findPaths(launch(definition, code, withRoles(request)), places);
-            for (const one of found.missing) missing.add(one);
-            return found.spec;
-          },
-          launchNotes: () => [...missing],
-          versions: {},
-          fatalPatterns: [...(definition.fatalPatterns ?? [])],
-        }),
-    ...(definition.electionTimeoutNsMax === undefined
-      ? {}
-      : { electionTimeoutNsMax: (settings: Settings) => timeoutOf(definition, code, settings) }),
+    ...(definition.launch !== undefined && {
+      launch(request: LaunchRequest) {
+        const found = findPaths(launch(definition, code, withRoles(request)), places);
+        for (const one of found.missing) missing.add(one);
+        return found.spec;
+      },
+      launchNotes: () => [...missing],
+      versions: {},
+      fatalPatterns: [...(definition.fatalPatterns ?? [])],
+    }),
+    ...(definition.electionTimeoutNsMax !== undefined && {
+      electionTimeoutNsMax: (settings: Settings) => timeoutOf(definition, code, settings),
+    }),
     probe: (url, timeoutNs) =>
       probe({ definition, code, hasLeader, role: roleAt.get(url) }, url, timeoutNs),
     connect: (url: string, options: ConnectOptions): Client =>

@@ -1,6 +1,6 @@
 import type { Weakness } from '../../contracts/anomaly.ts';
 import type { Target } from '../../contracts/target.ts';
-import { UserError } from '../../lib/user-error.ts';
+import { usageError } from '../../lib/failure-message.ts';
 import { isOnAnyServer, type ServerSettings } from '../sql/server-settings.ts';
 import type { Tunables } from '../sql/settings.ts';
 import {
@@ -87,8 +87,7 @@ async function readSettings(
 ): Promise<ServerSettings> {
   const hasSnapshotIsolation = await isEnabled(query, 'innodb_snapshot_isolation');
   if (requested === 'true' && hasSnapshotIsolation === undefined) {
-    throw new UserError({
-      kind: 'usage',
+    throw usageError({
       code: 'GONG-E572',
       what: 'mariadb.snapshotIsolation=true needs a newer server',
       why: 'the server has no variable innodb_snapshot_isolation',

@@ -1,4 +1,4 @@
-import { UserError } from '../../lib/user-error.ts';
+import { usageError } from '../../lib/failure-message.ts';
 import { type Query, spelled, type SqlLevel } from '../sql/wire.ts';
 import { POSTGRES_WIRE } from './wire.ts';
 
@@ -51,8 +51,7 @@ export async function requireLevel(
   const effective = await readLevel(query, queries);
   if (effective === undefined || effective === requested) return;
   const remedy = remedies[requested];
-  throw new UserError({
-    kind: 'usage',
+  throw usageError({
     code: 'GONG-E570',
     what: `the server runs ${requested} transactions as ${effective}`,
     why: `the run would not test ${requested}`,

@@ -2,7 +2,7 @@ import { realpathSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { LaunchRequest, LaunchSpec } from '../../contracts/target.ts';
-import { UserError } from '../../lib/user-error.ts';
+import { usageError } from '../../lib/failure-message.ts';
 import type { Place } from '../relay/tcp.ts';
 import { requireServer } from '../sql/program.ts';
 import { OWN_NAME, type Tunables } from '../sql/settings.ts';
@@ -109,8 +109,7 @@ function commitOptions(
 ): Readonly<Record<string, string>> {
   if (replication === 'async') return {};
   if (standbys === 0) {
-    throw new UserError({
-      kind: 'usage',
+    throw usageError({
       code: 'GONG-E469',
       what: `postgres.replication=${replication} requires a standby`,
       why: 'the run has one node, which is the primary',

@@ -2,7 +2,7 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { LaunchRequest, LaunchSpec } from '../../contracts/target.ts';
 import { defined } from '../../lib/assert.ts';
-import { UserError } from '../../lib/user-error.ts';
+import { usageError } from '../../lib/failure-message.ts';
 import { type FoundProgram, requireProgram } from '../install/find.ts';
 import { addressesOf, type RelayPlan } from '../relay/announced.ts';
 import type { KeptProgram } from '../relay/run-to-end.ts';
@@ -146,8 +146,7 @@ function requireReplicas(
   const replicas = Math.max(wait, minReplicas, sentinels > 0 ? 1 : 0);
   const nodesMin = 1 + replicas + sentinels;
   if (nodes >= nodesMin) return;
-  throw new UserError({
-    kind: 'usage',
+  throw usageError({
     code: 'GONG-E451',
     what: `--nodes ${nodes} is too few for these ${flavor} settings`,
     why: `the required nodes are: primary 1, replicas ${replicas}, Sentinels ${sentinels}`,

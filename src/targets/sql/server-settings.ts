@@ -1,3 +1,4 @@
+import { usageError } from '../../lib/failure-message.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { Connection, type ConnectionOptions, describeError } from './connection.ts';
 import type { Query, Wire } from './wire.ts';
@@ -44,8 +45,7 @@ export function mergeServerSettings(
       const values = [...new Set(entries.map(([, value]) => value))].toSorted();
       if (values.length === 1 || !settable.includes(name))
         return [`${target}.${name}`, values.join()];
-      throw new UserError({
-        kind: 'usage',
+      throw usageError({
         code: 'GONG-E571',
         what: `the servers differ in ${target}.${name}: ${values.join(' and ')}`,
         why: 'this setting determines how the run is checked, so all sessions need the same value',
@@ -75,8 +75,7 @@ export function loginDenied(
   url: string,
   why: string,
 ): UserError {
-  return new UserError({
-    kind: 'usage',
+  return usageError({
     code: 'GONG-E467',
     what: `${url} denied access for the configured user or database`,
     why,

@@ -1,5 +1,5 @@
+import { usageError } from '../../lib/failure-message.ts';
 import { type Form, oneOf } from '../../lib/setting-forms.ts';
-import { UserError } from '../../lib/user-error.ts';
 import { defineSettings, type SettingsParser } from '../define-settings.ts';
 import type { SqlLevel, Wire } from './wire.ts';
 
@@ -58,8 +58,7 @@ export function sqlSettings({
 /** @throws UserError (`usage`, GONG-E466) for login settings that a launched server would reject */
 export function requireOwnLogin(target: string, { user, database, tls }: Tunables): void {
   if (user === OWN_NAME && database === OWN_NAME && tls === 'false') return;
-  throw new UserError({
-    kind: 'usage',
+  throw usageError({
     code: 'GONG-E466',
     what: `${target}.user, ${target}.database and ${target}.tls require --endpoints`,
     why: `a server that Gong starts has the user ${OWN_NAME}, the database ${OWN_NAME} and no TLS`,

@@ -10,7 +10,7 @@ import type {
   Target,
 } from '../../contracts/target.ts';
 import { SECOND } from '../../lib/duration.ts';
-import { UserError } from '../../lib/user-error.ts';
+import { usageError } from '../../lib/failure-message.ts';
 import { connectTo, type RollbackCheck } from './client.ts';
 import { Connection, type ConnectionOptions, describeError } from './connection.ts';
 import { FUNCTIONS, MODELS } from './operations.ts';
@@ -226,8 +226,7 @@ async function statusOf(
 function requireAddressOnly({ name, wire }: SqlSystem, url: string): void {
   const { host, pathname, search } = new URL(url);
   if (pathname.length <= 1 && search === '') return;
-  throw new UserError({
-    kind: 'usage',
+  throw usageError({
     code: 'GONG-E484',
     what: `the endpoint ${host} has a path or a query`,
     why: 'Gong would ignore the path and query, but save them in the run directory',

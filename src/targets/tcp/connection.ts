@@ -26,12 +26,6 @@ export interface Protocol<Reply> {
   readonly portDefault: number;
   /** Parses one message from the start of the buffer. Returns undefined while it is incomplete. */
   read(from: Buffer): Frame<Reply> | 'malformed' | undefined;
-  /** An exchange that starts every connection. If it fails, the pending request was never sent. */
-  readonly handshake?: {
-    request(): string | Uint8Array;
-    /** Returns the reason if the server rejected the handshake, and otherwise undefined. */
-    refusal(reply: Reply): string | undefined;
-  };
 }
 
 interface Asked<Reply> {
@@ -60,7 +54,7 @@ export class FramedConnection<Reply> implements AsyncDisposable {
     this.#protocol = protocol;
   }
 
-  /** Never rejects. @param deadlineNs - the timeout from now, including connection and handshake */
+  /** Never rejects. @param deadlineNs - the timeout from now, including the time to connect */
   send(request: string | Uint8Array, deadlineNs: number): Promise<Exchange<Reply>> {
     assert(this.#asked === undefined, 'a connection has one request at a time');
     const { promise, resolve } = Promise.withResolvers<Exchange<Reply>>();
@@ -83,33 +77,12 @@ export class FramedConnection<Reply> implements AsyncDisposable {
     const socket = connect({ ...this.#place, noDelay: true });
     this.#received = Buffer.alloc(0);
     // Ignore events from a socket that has been discarded.
-    const whileCurrent =
-      <T>(act: (value: T) => void) =>
-      (value: T): void => {
-        if (this.#socket === socket) act(value);
-      };
-    socket.once('connect', () => {
-      if (this.#socket === socket) this.#greet(socket);
-    });
-    socket.on(
-      'data',
-      whileCurrent((chunk: Buffer) => this.#take(chunk)),
-    );
-    socket.on(
-      'error',
-      whileCurrent((error: Error) => this.#lose(error.message || error.name)),
-    );
-    socket.on(
-      'close',
-      whileCurrent(() => this.#lose('the server closed the connection')),
-    );
+    const isCurrent = (): boolean => this.#socket === socket;
+    socket.once('connect', () => isCurrent() && this.#write());
+    socket.on('data', (chunk: Buffer) => isCurrent() && this.#take(chunk));
+    socket.on('error', (error) => isCurrent() && this.#lose(error.message || error.name));
+    socket.on('close', () => isCurrent() && this.#lose('the server closed the connection'));
     return socket;
-  }
-
-  #greet(socket: Socket): void {
-    const { handshake } = this.#protocol;
-    if (handshake === undefined) this.#write();
-    else socket.write(handshake.request());
   }
 
   #write(): void {
@@ -128,10 +101,7 @@ export class FramedConnection<Reply> implements AsyncDisposable {
     const isAll = frame.bytes === this.#received.length;
     this.#received = Buffer.alloc(0);
     if (!isAll) return this.#lose('second response to one request');
-    if (this.#asked.isSent) return this.#end({ type: 'reply', reply: frame.reply });
-    const refusal = this.#protocol.handshake?.refusal(frame.reply);
-    if (refusal === undefined) this.#write();
-    else this.#lose(refusal);
+    this.#end({ type: 'reply', reply: frame.reply });
   }
 
   #lose(error: string): void {

@@ -30,3 +30,8 @@ export async function output(
     throw error;
   }
 }
+
+export async function succeeds(promise: Promise<unknown>): Promise<boolean> {
+  const [{ status }] = await Promise.allSettled([promise]);
+  return status === 'fulfilled';
+}

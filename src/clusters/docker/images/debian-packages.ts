@@ -3,7 +3,7 @@ import { glob, mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import path from 'node:path';
 import { errorMessage } from '../../../lib/text.ts';
 import { UserError } from '../../../lib/user-error.ts';
-import { output } from './command.ts';
+import { output, succeeds } from './command.ts';
 
 /** The Debian packages that an image needs. */
 export interface Packages {
@@ -74,10 +74,7 @@ async function download(
   };
   if (packages.suite === undefined) {
     // Try the machine's own package lists first; they may be missing or stale.
-    const isDone = await fetchAll([]).then(
-      () => true,
-      () => false,
-    );
+    const isDone = await succeeds(fetchAll([]));
     signal?.throwIfAborted();
     if (isDone) return;
   }

@@ -1,6 +1,7 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { Engine } from '../engine.ts';
+import { succeeds } from './command.ts';
 import { abortedBy, sendTar } from './image-archive.ts';
 import type { BuildSite, Inputs } from './index.ts';
 import { below } from './tar.ts';
@@ -64,13 +65,7 @@ async function whyNotToBeHad(
   image: string,
   signal: AbortSignal | undefined,
 ): Promise<string | undefined> {
-  const isHere = await docker
-    .getImage(image)
-    .inspect()
-    .then(
-      () => true,
-      () => false,
-    );
+  const isHere = await succeeds(docker.getImage(image).inspect());
   if (isHere) return undefined;
   const limit = AbortSignal.timeout(REGISTRY_MS_MAX);
   const abortSignal = signal === undefined ? limit : AbortSignal.any([limit, signal]);

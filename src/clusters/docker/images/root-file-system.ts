@@ -11,7 +11,7 @@ import {
 } from 'node:fs/promises';
 import path from 'node:path';
 import { assert } from '../../../lib/assert.ts';
-import { output } from './command.ts';
+import { output, succeeds } from './command.ts';
 
 /** Copies programs and the shared libraries that they need from unpacked packages to a layer. */
 export class RootFileSystem {
@@ -49,10 +49,7 @@ export class RootFileSystem {
 
   /** Adds the shared libraries of a program, which need not be part of the packages. */
   async addLibrariesOf(program: string): Promise<void> {
-    const isDynamic = await output(this.#loader, ['--verify', program]).then(
-      () => true,
-      () => false,
-    );
+    const isDynamic = await succeeds(output(this.#loader, ['--verify', program]));
     if (!isDynamic) return;
     const libraries = path.dirname(this.#loader);
     const list = await output(this.#loader, ['--library-path', libraries, '--list', program]);

@@ -8,8 +8,7 @@ import { labelsOf } from '../labels.ts';
 import { removeRun } from '../removal.ts';
 import { engineHere, hasEngine } from '../../../dev/testing/engine-here.ts';
 import { leftOf } from '../testing/left-of.ts';
-import { startReaper } from './index.ts';
-import { isAnythingLeft, removeLeftovers } from './leftovers.ts';
+import { isAnythingLeft, removeLeftovers, startReaper } from './index.ts';
 
 const LIMIT_MS = 240_000;
 

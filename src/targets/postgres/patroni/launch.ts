@@ -3,7 +3,7 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { LaunchRequest, LaunchSpec } from '../../../contracts/target.ts';
 import { defined } from '../../../lib/assert.ts';
-import { UserError } from '../../../lib/user-error.ts';
+import { usageError } from '../../../lib/failure-message.ts';
 import { requireServer } from '../../sql/program.ts';
 import type { Tunables } from '../../sql/settings.ts';
 import type { Programs } from '../launch.ts';
@@ -26,8 +26,7 @@ const identities = new Map<string, string>();
 export function patroniNode(request: LaunchRequest, tunables: Tunables): LaunchSpec {
   const { node, clusterId, dataDir, peers } = request;
   if (peers.length === 0) {
-    throw new UserError({
-      kind: 'usage',
+    throw usageError({
       code: 'GONG-E531',
       what: 'Patroni requires a standby',
       why: 'the run has one node, which is the primary',

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import type { Server } from 'node:net';
 import type { LaunchRequest } from '../../../contracts/target.ts';
-import { UserError } from '../../../lib/user-error.ts';
+import { usageError } from '../../../lib/failure-message.ts';
 import { addressAt } from '../../relay/announced.ts';
 import { open, type Place, relay } from '../../relay/tcp.ts';
 
@@ -29,8 +29,7 @@ export interface Network {
 export function networkOf(request: LaunchRequest): Network {
   const { node, common, host, clientPort, peerPort, peers } = request;
   if (common === undefined) {
-    throw new UserError({
-      kind: 'usage',
+    throw usageError({
       code: 'GONG-E530',
       what: 'this command cannot start Patroni',
       why: "Patroni's nodes connect through Gong's link proxies, and this cluster has none",

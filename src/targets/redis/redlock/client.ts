@@ -3,7 +3,6 @@ import type { Json } from '../../../../checker/index.ts';
 import type { Client, Completion, Invocation } from '../../../contracts/client.ts';
 import { Connection, countdown } from '../connection.ts';
 import { isRefusal, type Reply } from '../reply.ts';
-import type { Grants } from './grants.ts';
 
 /** Every Redlock lock expires, so 30 days, longer than any run, stands for "never". */
 const FOR_GOOD_MS = 30 * 24 * 3_600_000;
@@ -143,5 +142,36 @@ class ScriptServer implements Redlock.CompatibleRedisClient {
     // After NOSCRIPT, the library sends the full script.
     if (error?.message.startsWith('NOSCRIPT') !== true) this.first ??= error ?? reply;
     callback?.(error, error === null ? reply : null);
+  }
+}
+
+/**
+ * The locks that a run's clients hold. Redlock has no fencing tokens, so these sequential numbers
+ * only identify grants in the history.
+ */
+export class Grants {
+  readonly #byKey = new Map<string, Map<number, Redlock.Lock>>();
+  #last = 0;
+
+  /** Stores a lock, by default under a new token, and returns the token. */
+  keep(key: string, lock: Redlock.Lock, token: number = ++this.#last): number {
+    const held = this.#byKey.get(key) ?? new Map<number, Redlock.Lock>();
+    this.#byKey.set(key, held.set(token, lock));
+    return token;
+  }
+
+  /** Removes and returns a lock, so that only one operation uses it at a time. */
+  take(key: string, token: number): Redlock.Lock | undefined {
+    const held = this.#byKey.get(key);
+    const lock = held?.get(token);
+    held?.delete(token);
+    if (held?.size === 0) this.#byKey.delete(key);
+    return lock;
+  }
+
+  /** Returns whether a client holds an unexpired lock on this key. */
+  isHeld(key: string): boolean {
+    const locks = [...(this.#byKey.get(key)?.values() ?? [])];
+    return locks.some(({ expiration }) => expiration > Date.now());
   }
 }

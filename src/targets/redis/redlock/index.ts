@@ -11,8 +11,7 @@ import { Prober } from '../probe.ts';
 import { restartWeaknesses } from '../promises.ts';
 import { readServerSettings } from '../server-settings.ts';
 import { redisSettings } from '../settings.ts';
-import { LockClient } from './client.ts';
-import { Grants } from './grants.ts';
+import { Grants, LockClient } from './client.ts';
 
 const models = ['lease-lock'];
 
