@@ -1,20 +1,20 @@
 import { parseDuration, parseDurationRange } from './duration.ts';
 import { parseSize } from './size.ts';
 
-/** What the text of a setting may be. */
+/** Describes and parses the valid values of a setting. */
 export interface Form<T> {
-  /** With its bounds, as it follows "it takes". */
+  /** A description with the bounds, for error messages: `a duration from 1s to 60s`. */
   readonly form: string;
-  /** Undefined when the text is not of the form, or out of bounds. */
+  /** Returns undefined for a malformed or out-of-range value. */
   readonly parse: (text: string) => T | undefined;
 }
 
-/** In nanoseconds. */
+/** Parses a duration to nanoseconds. */
 export function duration(min: string, max: string): Form<number> {
   return bounded('a duration', parseDuration, min, max);
 }
 
-/** In bytes. */
+/** Parses a size to bytes. */
 export function size(min: string, max: string): Form<number> {
   return bounded('a size', parseSize, min, max);
 }
@@ -40,14 +40,14 @@ export function durationRange(
   };
 }
 
-export function oneOf<T extends string>(words: readonly T[]): Form<T> {
+export function oneOf<T extends string>(choices: readonly T[]): Form<T> {
   return {
-    form: `one of ${words.join(', ')}`,
-    parse: (text) => words.find((word) => word === text),
+    form: `one of ${choices.join(', ')}`,
+    parse: (text) => choices.find((choice) => choice === text),
   };
 }
 
-/** `500ppm` or `1%`, from nothing to `max`. */
+/** Parses a ratio such as `500ppm` or `1%` to parts per million, from 0 to `max`. */
 export function partsPerMillion(max: number): Form<number> {
   return {
     form: `a share such as 500ppm or 1%, up to ${max / 10_000}%`,
@@ -60,7 +60,7 @@ export function partsPerMillion(max: number): Form<number> {
   };
 }
 
-/** `true` and `false`, nothing like them. */
+/** Accepts exactly `true` and `false`. */
 export const TRUE_OR_FALSE: Form<boolean> = {
   form: 'true or false',
   parse: (text) => (text === 'true' ? true : text === 'false' ? false : undefined),

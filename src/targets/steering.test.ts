@@ -36,7 +36,7 @@ const CONNECT = { readMode: 'linearizable', model: 'cas-register', inSessions: f
 
 /** Launches three real local members and one spare node. */
 async function launch({ target, settings }: Steered): Promise<Cluster> {
-  const directory = mkdtempSync(join(tmpdir(), 'gong-steering-'));
+  const directory = mkdtempSync(join(tmpdir(), 'gong-admin-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   const cluster = await launchLocalCluster({
     target,
@@ -45,7 +45,7 @@ async function launch({ target, settings }: Steered): Promise<Cluster> {
     dataDir: join(directory, 'data'),
     logDir: join(directory, 'logs'),
     settings,
-    clusterId: 'steering',
+    clusterId: 'admin',
   });
   onTestFinished(() => cluster[Symbol.asyncDispose]());
   const { signal } = new AbortController();

@@ -38,7 +38,7 @@ export class GuardianClient {
       // A detached session keeps Ctrl-C from reaching the watchdog and its scripts.
       this.#child = spawn(
         process.execPath,
-        [fileURLToPath(new URL('./hook-guardian.ts', import.meta.url)), JSON.stringify(parts)],
+        [fileURLToPath(new URL('./hook-watchdog.ts', import.meta.url)), JSON.stringify(parts)],
         { detached: true, stdio: ['ignore', log, log, 'ipc'] },
       );
     } finally {

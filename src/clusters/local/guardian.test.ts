@@ -19,7 +19,7 @@ vi.setConfig({ testTimeout: 60_000 });
 const fakeHarness = fileURLToPath(new URL('./testdata/fake-harness.ts', import.meta.url));
 
 function temporaryDirectory(): string {
-  const directory = mkdtempSync(join(tmpdir(), 'gong-guardian-'));
+  const directory = mkdtempSync(join(tmpdir(), 'gong-supervisor-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   return directory;
 }

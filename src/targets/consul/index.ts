@@ -8,7 +8,7 @@ import { SESSION_SECONDS_MIN } from './locks.ts';
 import { Prober } from './probe.ts';
 import { consulSettings } from './settings.ts';
 
-const KEEPER = fileURLToPath(new URL('./keeper.ts', import.meta.url));
+const KEEPER = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
 
 /** Creates the target for Consul's key-value store, which uses the HTTP API. */
 export function makeConsulTarget(): Target & LaunchableTarget {

@@ -22,7 +22,7 @@ const REQUEST: LaunchRequest = {
 const launch = (request: LaunchRequest) =>
   consulNode(request, {
     program: { file: '/bin/consul', env: {}, isFetched: false },
-    keeper: ['node', 'keeper.ts'],
+    keeper: ['node', 'wrapper.ts'],
   });
 
 test("with direct links, Consul nodes join each other's gossip addresses", () => {

@@ -23,7 +23,7 @@ import { FUNCTIONS_KNOWN, MODELS_KNOWN, requestOf } from './requests.ts';
 import { parseTunables, resolveSettings } from './settings.ts';
 import { STANDS_BY } from './standing-by.ts';
 
-const KEEPER = fileURLToPath(new URL('./keeper.ts', import.meta.url));
+const KEEPER = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
 
 /**
  * Log lines that count as a crash under any fault. A plain `panic:` is excluded, because a removed

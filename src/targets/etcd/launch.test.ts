@@ -8,7 +8,7 @@ import { LaunchedNodes } from './launched-nodes.ts';
 
 const [n1, n2] = ['n1', 'n2'].map(nodeId) as [LaunchRequest['node'], LaunchRequest['node']];
 const nodeOf = (request: LaunchRequest) =>
-  etcdNode(request, { nodes: new LaunchedNodes(), keeper: ['node', 'keeper.ts'] });
+  etcdNode(request, { nodes: new LaunchedNodes(), keeper: ['node', 'wrapper.ts'] });
 const REQUEST: LaunchRequest = {
   node: n1,
   clusterId: 'c',
@@ -45,7 +45,7 @@ test("with spare nodes, a wrapper runs etcd and receives the peers' URLs", () =>
   const spare = { id: n3, host: '10.0.0.3', port: 2380 };
   const peers = [...REQUEST.peers, spare];
   const { command, args } = nodeOf({ ...REQUEST, peers });
-  expect([command, args[0]]).toEqual(['node', 'keeper.ts']);
+  expect([command, args[0]]).toEqual(['node', 'wrapper.ts']);
   expect(JSON.parse(args[1] ?? '')).toMatchObject({
     name: 'n1',
     founders: 'n1=http://10.0.0.1:2380,n2=http://10.0.0.2:2380',

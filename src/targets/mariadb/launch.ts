@@ -5,7 +5,7 @@ import { defined } from '../../lib/assert.ts';
 import { requireServer } from '../sql/program.ts';
 import { galeraNode, type GaleraNode } from './galera.ts';
 
-const KEEPER = fileURLToPath(new URL('./keeper.ts', import.meta.url));
+const KEEPER = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
 
 /**
  * SAFETY: without a binary log, InnoDB makes a commit visible before it writes the redo log

@@ -7,7 +7,7 @@ import type { Place } from '../relay/tcp.ts';
 import { requireServer } from '../sql/program.ts';
 import { OWN_NAME, type Tunables } from '../sql/settings.ts';
 
-const KEEPER = fileURLToPath(new URL('./keeper.ts', import.meta.url));
+const KEEPER = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
 
 /** The options of every server that Gong starts. */
 export const SERVER_OPTIONS = {

@@ -19,7 +19,7 @@ const REQUEST: LaunchRequest = {
 
 function argsOf(request: LaunchRequest): string {
   const program = { file: '/bin/redis-server', env: {}, isFetched: false };
-  const { args } = redisNode(request, { program, keeper: ['node', 'keeper.ts'] });
+  const { args } = redisNode(request, { program, keeper: ['node', 'wrapper.ts'] });
   const kept: KeptRedis = JSON.parse(args[1] ?? '');
   return kept.args.join(' ');
 }

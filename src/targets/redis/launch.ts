@@ -11,7 +11,7 @@ import { roleNames } from '../roles.ts';
 import { rolesOf, sentinelConfig, SHORTEN_WAITS, wordsOf } from './sentinel.ts';
 import { type Flavor, redisSettings, type RedisTunables } from './settings.ts';
 
-const KEEPER = fileURLToPath(new URL('./keeper.ts', import.meta.url));
+const KEEPER = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
 
 /** A server logs these lines only on a failed assertion or a panic. */
 export const FATAL_PATTERNS: readonly RegExp[] = [/=== ASSERTION FAILED/, /Guru Meditation/];

@@ -8,7 +8,7 @@ import { zooKeeperNode } from './launch.ts';
 import { probe } from './probe.ts';
 import { INIT_LIMIT, resolveSettings, SYNC_LIMIT, tickTimeMs } from './settings.ts';
 
-const KEEPER = fileURLToPath(new URL('./keeper.ts', import.meta.url));
+const KEEPER = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
 
 /** Creates the ZooKeeper target, which uses the native wire protocol. */
 export function makeZooKeeperTarget(): Target & LaunchableTarget {

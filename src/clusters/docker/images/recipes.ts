@@ -74,7 +74,7 @@ function etcd(release: string, suite: string): Recipe {
     files: [BUSYBOX, 'usr/bin/etcd', 'usr/bin/etcdctl'],
     hasNode: true,
     programs: {
-      'gong/etcd-keeper.mjs': new URL('../../../targets/etcd/keeper.ts', import.meta.url),
+      'gong/etcd-keeper.mjs': new URL('../../../targets/etcd/wrapper.ts', import.meta.url),
     },
     official: officialOf(`v${release}`),
     ...(release.startsWith('3.4.') ? { arm64: onArm } : {}),
@@ -161,7 +161,7 @@ export const RECIPES: Readonly<Record<ImageName, Recipe>> = {
     files: [BUSYBOX, 'usr/bin/redis-{server,cli}'],
     hasNode: true,
     programs: {
-      'gong/redis-keeper.mjs': new URL('../../../targets/redis/keeper.ts', import.meta.url),
+      'gong/redis-keeper.mjs': new URL('../../../targets/redis/wrapper.ts', import.meta.url),
     },
     official: withNode('redis:7.0.15-bookworm'),
   },
@@ -182,7 +182,7 @@ export const RECIPES: Readonly<Record<ImageName, Recipe>> = {
     user: { name: 'postgres', id: 999 },
     env: { PATH: `/usr/local/bin:/usr/sbin:/usr/bin:/${POSTGRES}/bin` },
     programs: {
-      'gong/postgres-keeper.mjs': new URL('../../../targets/postgres/keeper.ts', import.meta.url),
+      'gong/postgres-keeper.mjs': new URL('../../../targets/postgres/wrapper.ts', import.meta.url),
     },
     official: withNode('postgres:15-bookworm'),
   },

@@ -10,7 +10,7 @@ import type { Programs } from '../launch.ts';
 import type { PatroniNode } from './config.ts';
 import { networkOf } from './network.ts';
 
-const KEEPER = fileURLToPath(new URL('./keeper.ts', import.meta.url));
+const KEEPER = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
 
 /** The argument of `wrapper.ts`. */
 export interface KeptPatroni extends PatroniNode {
