@@ -17,12 +17,12 @@ import { MILLISECOND, SECOND } from '../lib/duration.ts';
 import { extended } from './extended.ts';
 
 /** Time limit for a restarted node to load its data and either respond or exit. */
-const ANSWER_NS_MAX = 15 * SECOND;
-const LOOK_NS_MAX = 500 * MILLISECOND;
-const LOOK_STEP_NS = 20 * MILLISECOND;
+const RESPONSE_NS_MAX = 15 * SECOND;
+const PROBE_NS_MAX = 500 * MILLISECOND;
+const PROBE_INTERVAL_NS = 20 * MILLISECOND;
 /** The fallback kind of damage, which is possible with any data. */
-const USUAL: DamageKind = 'bit-flip';
-const KINDS: readonly DamageKind[] = [USUAL, 'missing-file', 'snapshot'];
+const DEFAULT_DAMAGE: DamageKind = 'bit-flip';
+const KINDS: readonly DamageKind[] = [DEFAULT_DAMAGE, 'missing-file', 'snapshot'];
 /** Any bit would do; this one is in the middle of the byte. */
 const FLIPPED_BIT = 0x10;
 
@@ -34,50 +34,50 @@ export interface DamageParts {
 }
 
 /** Adds the data corruption fault, if the target supports it and node files are accessible. */
-export function withDamage(cluster: Cluster, parts: DamageParts): Cluster {
+export function withDamage(cluster: Cluster, options: DamageParts): Cluster {
   const { files, processes } = cluster;
-  if (parts.target.damage === undefined || files === undefined || processes === undefined) {
+  if (options.target.damage === undefined || files === undefined || processes === undefined) {
     return cluster;
   }
-  const damager = new Damager({ cluster, files, processes, ...parts });
+  const damager = new Damager({ cluster, files, processes, ...options });
   return extended(cluster, {
     damage: damager,
     onUnexpectedExit: (listener) => damager.onUnexpectedExit(listener),
   });
 }
 
-interface Damaged {
+interface DamagedNode {
   /** Restores the original data. */
   readonly undo: (stored: NodeFiles) => Promise<void>;
 }
 
-interface Done {
+interface AppliedDamage {
   readonly done: DamageKind;
   readonly damage: Damage;
 }
 
-type Parts = DamageParts & {
+type DamagerOptions = DamageParts & {
   readonly cluster: Cluster;
   readonly files: FileControl;
   readonly processes: ProcessControl;
 };
 
 class Damager implements DamageControl {
-  readonly #parts: Parts;
-  readonly #damaged = new Map<NodeId, Damaged>();
+  readonly #options: DamagerOptions;
+  readonly #damaged = new Map<NodeId, DamagedNode>();
   /** Nodes with damaged data. Their exits are expected and are not reported as crashes. */
-  readonly #excused = new Set<NodeId>();
+  readonly #expectedToExit = new Set<NodeId>();
   readonly #listeners: ((exit: UnexpectedExit) => void)[] = [];
 
-  constructor(parts: Parts) {
-    this.#parts = parts;
+  constructor(options: DamagerOptions) {
+    this.#options = options;
   }
 
   onUnexpectedExit(listener: (exit: UnexpectedExit) => void): void {
     this.#listeners.push(listener);
     if (this.#listeners.length > 1) return;
-    this.#parts.cluster.onUnexpectedExit((exit) => {
-      if (this.#excused.has(exit.node)) return;
+    this.#options.cluster.onUnexpectedExit((exit) => {
+      if (this.#expectedToExit.has(exit.node)) return;
       for (const one of this.#listeners) one(exit);
     });
   }
@@ -89,9 +89,9 @@ class Damager implements DamageControl {
     );
     await using healing = new AsyncDisposableStack();
     healing.defer(() => this.#heal(nodes));
-    const looks = await allEnded(nodes.map((node) => this.#damage(node, wanted)));
+    const observations = await allEnded(nodes.map((node) => this.#damage(node, wanted)));
     const moved = healing.move();
-    return { looks, [Symbol.asyncDispose]: () => moved.disposeAsync() };
+    return { looks: observations, [Symbol.asyncDispose]: () => moved.disposeAsync() };
   }
 
   async healAll(): Promise<void> {
@@ -99,77 +99,83 @@ class Damager implements DamageControl {
   }
 
   async #damage(node: NodeId, wanted: DamageKind): Promise<DamageLook> {
-    const { processes } = this.#parts;
+    const { processes } = this.#options;
     await processes.kill(node);
     // A restart may create another log file, so it is worth a retry. A snapshot takes longer.
     const mayComeSoon = wanted === 'missing-file';
-    let found = await this.#try(node, mayComeSoon ? [wanted] : [wanted, USUAL]);
+    let found = await this.#applyFirstPossible(
+      node,
+      mayComeSoon ? [wanted] : [wanted, DEFAULT_DAMAGE],
+    );
     if (found === undefined && mayComeSoon) {
       await processes.start(node);
-      await this.#answerOf(node);
+      await this.#awaitReaction(node);
       await processes.kill(node);
-      found = await this.#try(node, [wanted, USUAL]);
+      found = await this.#applyFirstPossible(node, [wanted, DEFAULT_DAMAGE]);
     }
     await processes.start(node);
-    const answer = await this.#answerOf(node);
+    const response = await this.#awaitReaction(node);
     // An unresponsive node could still do anything with the damaged data.
-    if (answer === 'silent') await processes.kill(node);
+    if (response === 'silent') await processes.kill(node);
     const { done = null, damage } = found ?? {};
     const file =
       damage === undefined ? null : 'at' in damage ? `${damage.path}@${damage.at}` : damage.path;
-    return { type: 'damage', node, wanted, done, file, answer };
+    return { type: 'damage', node, wanted, done, file, answer: response };
   }
 
   /** Applies the first kind of damage that is possible with the node's current data. */
-  async #try(node: NodeId, kinds: readonly DamageKind[]): Promise<Done | undefined> {
-    const { files, target } = this.#parts;
+  async #applyFirstPossible(
+    node: NodeId,
+    kinds: readonly DamageKind[],
+  ): Promise<AppliedDamage | undefined> {
+    const { files, target } = this.#options;
     await using stored = await files.open(node);
     for (const done of kinds) {
       const damage = await target.damage?.(done, stored);
       if (damage === undefined) continue;
-      this.#damaged.set(node, { undo: await inflict(stored, damage) });
-      this.#excused.add(node);
+      this.#damaged.set(node, { undo: await applyDamage(stored, damage) });
+      this.#expectedToExit.add(node);
       return { done, damage };
     }
     return undefined;
   }
 
-  async #answerOf(node: NodeId): Promise<DamageLook['answer']> {
-    const { clock, cluster, processes, target, signal } = this.#parts;
-    const deadlineNs = clock.now() + ANSWER_NS_MAX;
+  async #awaitReaction(node: NodeId): Promise<DamageLook['answer']> {
+    const { clock, cluster, processes, target, signal } = this.#options;
+    const deadlineNs = clock.now() + RESPONSE_NS_MAX;
     while (clock.now() < deadlineNs && !signal.aborted) {
       if (processes.pid(node) === undefined) return 'refused';
-      const status = await target.probe(cluster.url(node), LOOK_NS_MAX);
+      const status = await target.probe(cluster.url(node), PROBE_NS_MAX);
       if (status !== undefined && !('failure' in status)) return 'served';
-      await clock.sleep(LOOK_STEP_NS, signal);
+      await clock.sleep(PROBE_INTERVAL_NS, signal);
     }
     return 'silent';
   }
 
   /** Restores the data of stopped nodes. A running node has repaired or overwritten the damage. */
   async #heal(nodes: readonly NodeId[]): Promise<void> {
-    const { processes } = this.#parts;
+    const { processes } = this.#options;
     await allEnded(
       nodes.map(async (node) => {
         const damaged = this.#damaged.get(node);
         if (processes.pid(node) === undefined) {
           if (damaged !== undefined) {
-            await using stored = await this.#parts.files.open(node);
+            await using stored = await this.#options.files.open(node);
             await damaged.undo(stored);
           }
           // From now on, an exit of the node counts as a crash.
-          this.#excused.delete(node);
+          this.#expectedToExit.delete(node);
           await processes.start(node);
         }
         this.#damaged.delete(node);
-        this.#excused.delete(node);
+        this.#expectedToExit.delete(node);
       }),
     );
   }
 }
 
 /** Applies the damage and returns a function that reverts it. */
-async function inflict(stored: NodeFiles, damage: Damage): Promise<Damaged['undo']> {
+async function applyDamage(stored: NodeFiles, damage: Damage): Promise<DamagedNode['undo']> {
   const { path } = damage;
   if (!('at' in damage)) {
     await stored.takeAway(path);

@@ -11,8 +11,8 @@ import { extended } from './extended.ts';
 const GRACE_NS = 5 * SECOND;
 /** Time limit for all nodes to serve again. If it expires, the remaining restarts are skipped. */
 const SERVICE_NS_MAX = 60 * SECOND;
-const LOOK_NS_MAX = 500 * MILLISECOND;
-const LOOK_STEP_NS = 20 * MILLISECOND;
+const PROBE_NS_MAX = 500 * MILLISECOND;
+const PROBE_INTERVAL_NS = 20 * MILLISECOND;
 
 export interface RestartParts {
   readonly target: Pick<Target, 'probe' | 'hasLeader' | 'roles'>;
@@ -22,7 +22,7 @@ export interface RestartParts {
 }
 
 /** Adds rolling restarts to a cluster whose nodes support graceful shutdown. */
-export function withRestarts(cluster: Cluster, parts: RestartParts): Cluster {
+export function withRestarts(cluster: Cluster, options: RestartParts): Cluster {
   const { processes } = cluster;
   if (processes?.stop === undefined) return cluster;
   const end = {
@@ -32,21 +32,23 @@ export function withRestarts(cluster: Cluster, parts: RestartParts): Cluster {
       return false;
     },
   };
-  return extended(cluster, { restarts: new Restarts({ ...parts, cluster, processes, end }) });
+  return extended(cluster, {
+    restarts: new RollingRestarts({ ...options, cluster, processes, end }),
+  });
 }
 
-type Parts = RestartParts & {
+type RestarterOptions = RestartParts & {
   readonly cluster: Cluster;
   readonly processes: ProcessControl;
   /** Resolves once the node is down, to true if the node exited gracefully. */
   readonly end: Readonly<Record<'stop' | 'kill', (node: NodeId) => Promise<boolean>>>;
 };
 
-class Restarts implements RestartControl {
-  readonly #parts: Parts;
+class RollingRestarts implements RestartControl {
+  readonly #options: RestarterOptions;
 
-  constructor(parts: Parts) {
-    this.#parts = parts;
+  constructor(options: RestarterOptions) {
+    this.#options = options;
   }
 
   inTurn(nodes: readonly NodeId[], how: RestartKind): SeenFault {
@@ -65,7 +67,7 @@ class Restarts implements RestartControl {
   }
 
   async healAll(): Promise<void> {
-    const { cluster, processes } = this.#parts;
+    const { cluster, processes } = this.#options;
     const down = cluster.nodes.filter((node) => processes.pid(node) === undefined);
     await Promise.all(down.map((node) => processes.start(node)));
   }
@@ -78,30 +80,30 @@ class Restarts implements RestartControl {
   }): Promise<void> {
     const { nodes, how, seen, signal } = round;
     // An upgrade step restarts only some nodes, but waits for all of them.
-    const all = how === 'stop' || how === 'kill' ? nodes : this.#parts.cluster.nodes;
+    const all = how === 'stop' || how === 'kill' ? nodes : this.#options.cluster.nodes;
     // Wait before the first restart too, because some nodes may not know a new leader yet.
     let areServing = await this.#untilAllServe(all, signal);
     for (const node of nodes) {
       if (!areServing || signal.aborted) return;
-      const look = await this.#restartAs(node, how, all);
-      seen.push(look);
-      areServing = look.servesNs !== null;
+      const observation = await this.#restartAs(node, how, all);
+      seen.push(observation);
+      areServing = observation.servesNs !== null;
     }
   }
 
   async #restartAs(node: NodeId, how: RestartKind, all: readonly NodeId[]): Promise<RestartLook> {
-    if (how === 'stop' || how === 'kill') return (await this.#restart(node, how, all)).look;
-    const versions = defined(this.#parts.cluster.versions, 'the run has two versions');
+    if (how === 'stop' || how === 'kill') return (await this.#restart(node, how, all)).observation;
+    const versions = defined(this.#options.cluster.versions, 'the run has two versions');
     const reportedBefore = await this.#reportedVersion(node);
     const names = versions.install(node, how === 'upgrade' ? 'newer' : 'older');
-    const { look, downNs } = await this.#restart(node, 'stop', all);
+    const { observation, downNs } = await this.#restart(node, 'stop', all);
     const reportedAfter = await this.#reportedVersion(node);
-    return { ...look, version: { ...names, atNs: downNs, reportedBefore, reportedAfter } };
+    return { ...observation, version: { ...names, atNs: downNs, reportedBefore, reportedAfter } };
   }
 
   async #reportedVersion(node: NodeId): Promise<string | null> {
-    const { cluster, target } = this.#parts;
-    const status = await target.probe(cluster.url(node), LOOK_NS_MAX);
+    const { cluster, target } = this.#options;
+    const status = await target.probe(cluster.url(node), PROBE_NS_MAX);
     return status === undefined || 'failure' in status ? null : (status.version ?? null);
   }
 
@@ -109,8 +111,8 @@ class Restarts implements RestartControl {
     node: NodeId,
     how: 'stop' | 'kill',
     all: readonly NodeId[],
-  ): Promise<{ readonly look: RestartLook; readonly downNs: number }> {
-    const { clock, processes, end } = this.#parts;
+  ): Promise<{ readonly observation: RestartLook; readonly downNs: number }> {
+    const { clock, processes, end } = this.#options;
     const pidBefore = processes.pid(node) ?? null;
     const endedNs = clock.now();
     const endedByItself = await end[how](node);
@@ -119,22 +121,22 @@ class Restarts implements RestartControl {
     const pidAfter = processes.pid(node) ?? null;
     const servesNs = (await this.#untilAllServe(all)) ? clock.now() : null;
     return {
-      look: { type: 'restart', node, pidBefore, pidAfter, endedByItself, endedNs, servesNs },
+      observation: { type: 'restart', node, pidBefore, pidAfter, endedByItself, endedNs, servesNs },
       downNs,
     };
   }
 
   /** Returns true once all nodes serve, or false on timeout or abort. */
   async #untilAllServe(nodes: readonly NodeId[], ended?: AbortSignal): Promise<boolean> {
-    const { clock, processes } = this.#parts;
-    const signal = AbortSignal.any([this.#parts.signal, ...(ended === undefined ? [] : [ended])]);
-    const beganNs = clock.now();
-    while (!signal.aborted && clock.now() - beganNs < SERVICE_NS_MAX) {
+    const { clock, processes } = this.#options;
+    const signal = AbortSignal.any([this.#options.signal, ...(ended === undefined ? [] : [ended])]);
+    const startedNs = clock.now();
+    while (!signal.aborted && clock.now() - startedNs < SERVICE_NS_MAX) {
       if ((await this.#outOfService(nodes)).length === 0) return true;
       // A node that stays down has crashed and will not come back.
       const isDown = nodes.some((node) => processes.pid(node) === undefined);
-      if (isDown && clock.now() - beganNs > GRACE_NS) return false;
-      await clock.sleep(LOOK_STEP_NS, signal);
+      if (isDown && clock.now() - startedNs > GRACE_NS) return false;
+      await clock.sleep(PROBE_INTERVAL_NS, signal);
     }
     return false;
   }
@@ -144,17 +146,17 @@ class Restarts implements RestartControl {
    * current leader. The term matters because a node keeps reporting a stopped leader for a while.
    */
   async #outOfService(nodes: readonly NodeId[]): Promise<readonly NodeId[]> {
-    const { cluster, target } = this.#parts;
-    const answers = await Promise.all(
-      nodes.map((node) => target.probe(cluster.url(node), LOOK_NS_MAX)),
+    const { cluster, target } = this.#options;
+    const responses = await Promise.all(
+      nodes.map((node) => target.probe(cluster.url(node), PROBE_NS_MAX)),
     );
-    const statuses = answers.map((one) => (one && 'failure' in one ? undefined : one));
+    const statuses = responses.map((one) => (one && 'failure' in one ? undefined : one));
     if (target.hasLeader !== true) return nodes.filter((_, i) => statuses[i] === undefined);
     const termMax = Math.max(...statuses.map((status) => status?.term ?? 0));
-    const isLed = statuses.some((one) => one?.role === 'leader' && one.term === termMax);
+    const hasLeader = statuses.some((one) => one?.role === 'leader' && one.term === termMax);
     // Some roles do not take part in elections and report no term.
-    const untold = target.roles === undefined ? undefined : termMax;
-    const terms = statuses.map((status) => status && (status.term ?? untold));
-    return nodes.filter((_, i) => !isLed || terms[i] !== termMax);
+    const defaultTerm = target.roles === undefined ? undefined : termMax;
+    const terms = statuses.map((status) => status && (status.term ?? defaultTerm));
+    return nodes.filter((_, i) => !hasLeader || terms[i] !== termMax);
   }
 }

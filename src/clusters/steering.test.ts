@@ -11,11 +11,11 @@ import { steeringOf, withSteering } from './steering.ts';
 const names = (...all: readonly string[]): readonly NodeId[] => all.map(nodeId);
 const FIRST = names('n1', 'n2', 'n3');
 
-function steered(admin?: (store: FakeStore) => TargetAdmin, signal?: AbortSignal) {
+function setUpCluster(admin?: (store: FakeStore) => TargetAdmin, signal?: AbortSignal) {
   const clock = new SimulatedClock();
   const store = new FakeStore(clock, 3, 2);
-  const { membership: _, leadership: __, ...unsteered } = store.cluster();
-  const cluster = withSteering(unsteered, {
+  const { membership: _, leadership: __, ...baseCluster } = store.cluster();
+  const cluster = withSteering(baseCluster, {
     target: { ...store.target(), admin: admin?.(store) ?? store.admin },
     clock,
     signal: signal ?? new AbortController().signal,
@@ -34,7 +34,7 @@ function steered(admin?: (store: FakeStore) => TargetAdmin, signal?: AbortSignal
 }
 
 test('a membership change is sent to the leader and is done once the new voters are observed', async () => {
-  const { store, change, cluster } = steered();
+  const { store, change, cluster } = setUpCluster();
   expect(cluster.membership?.first).toEqual(FIRST);
   store.depose();
   expect(await change('n5', 'n2', 'n3', 'n4')).toMatchObject({
@@ -46,13 +46,13 @@ test('a membership change is sent to the leader and is done once the new voters 
 });
 
 test('no admin request is sent when the cluster is already in the requested state', async () => {
-  const { change, transfer } = steered();
+  const { change, transfer } = setUpCluster();
   expect(await change('n3', 'n1', 'n2')).toMatchObject({ outcome: { type: 'done' }, attempts: 0 });
   expect(await transfer('n1')).toMatchObject({ outcome: { type: 'done' }, attempts: 0 });
 });
 
 test('a rejected admin request is retried until the time limit and then reported as refused', async () => {
-  const { store, change, transfer } = steered();
+  const { store, change, transfer } = setUpCluster();
   store.refusesAdmin = 'not today';
   const changed = await change('n1', 'n2');
   expect(changed.outcome).toEqual({ type: 'refused', error: 'not today' });
@@ -62,7 +62,7 @@ test('a rejected admin request is retried until the time limit and then reported
 });
 
 test('an acknowledged admin request without a visible effect has an unknown outcome', async () => {
-  const { store, change, transfer } = steered();
+  const { store, change, transfer } = setUpCluster();
   store.pretendsAdmin = true;
   expect(await change('n1', 'n2')).toMatchObject({ outcome: { type: 'unknown' } });
   expect(await transfer('n2')).toMatchObject({ outcome: { type: 'unknown' } });
@@ -70,11 +70,10 @@ test('an acknowledged admin request without a visible effect has an unknown outc
 
 test('an admin request whose response was lost is done once its effect is observed', async () => {
   const lost: AdminOutcome = { type: 'unknown', error: 'no answer in time' };
-  const { change, transfer } = steered((store) => ({
+  const { change, transfer } = setUpCluster((store) => ({
     ...store.admin,
-    changeMembers: async (...asked) => store.admin.changeMembers(...asked).then(() => lost),
-    transferLeadership: async (...asked) =>
-      store.admin.transferLeadership(...asked).then(() => lost),
+    changeMembers: async (...args) => store.admin.changeMembers(...args).then(() => lost),
+    transferLeadership: async (...args) => store.admin.transferLeadership(...args).then(() => lost),
   }));
   expect(await change('n1', 'n2')).toMatchObject({ outcome: { type: 'done' }, attempts: 1 });
   expect(await transfer('n2')).toMatchObject({ outcome: { type: 'done' }, attempts: 1 });
@@ -82,7 +81,7 @@ test('an admin request whose response was lost is done once its effect is observ
 
 test('a later rejection does not replace the unknown outcome of an admin request', async () => {
   let isFirst = true;
-  const { change } = steered((store) => ({
+  const { change } = setUpCluster((store) => ({
     ...store.admin,
     changeMembers: async () => {
       if (!isFirst) return { type: 'refused', error: 'no' };
@@ -94,7 +93,7 @@ test('a later rejection does not replace the unknown outcome of an admin request
 });
 
 test('a leadership transfer reports the terms of the new and the previous leader', async () => {
-  const { store, transfer } = steered();
+  const { store, transfer } = setUpCluster();
   store.depose();
   expect(await transfer('n3')).toMatchObject({
     asked: 'n3',
@@ -104,7 +103,7 @@ test('a leadership transfer reports the terms of the new and the previous leader
 });
 
 test('without a leader, a membership change is refused and no request is sent', async () => {
-  const { clock, store, change } = steered();
+  const { clock, store, change } = setUpCluster();
   store.electsNobody = true;
   await clock.drive(store.processes.kill(nodeId('n1')));
   expect(await change('n2', 'n3')).toMatchObject({ outcome: { type: 'refused' }, attempts: 0 });
@@ -112,7 +111,7 @@ test('without a leader, a membership change is refused and no request is sent', 
 
 test('an interrupted run abandons a membership change immediately', async () => {
   const stop = new AbortController();
-  const { clock, store, change } = steered(undefined, stop.signal);
+  const { clock, store, change } = setUpCluster(undefined, stop.signal);
   store.refusesAdmin = 'not today';
   stop.abort();
   expect(await change('n1', 'n2')).toMatchObject({ outcome: { type: 'refused' } });
@@ -120,18 +119,20 @@ test('an interrupted run abandons a membership change immediately', async () => 
 });
 
 test('a cluster offers exactly the admin operations that its target implements', () => {
-  const { admin } = steered().store;
+  const { admin } = setUpCluster().store;
   const members = async () => undefined;
   const changeMembers: TargetAdmin['changeMembers'] = async () => ({ type: 'done' });
-  const can = (admin: TargetAdmin): readonly (keyof Cluster)[] => {
-    const { cluster } = steered(() => admin);
+  const listCapabilities = (admin: TargetAdmin): readonly (keyof Cluster)[] => {
+    const { cluster } = setUpCluster(() => admin);
     const shown = (['membership', 'leadership'] as const).filter((one) => cluster[one]);
     expect(steeringOf({ admin })).toEqual(shown);
     return shown;
   };
-  expect(can({})).toEqual([]);
-  expect(can({ members })).toEqual([]);
-  expect(can({ members, changeMembers })).toEqual(['membership']);
-  expect(can({ transferLeadership: async () => ({ type: 'done' }) })).toEqual(['leadership']);
-  expect(can(admin)).toEqual(['membership', 'leadership']);
+  expect(listCapabilities({})).toEqual([]);
+  expect(listCapabilities({ members })).toEqual([]);
+  expect(listCapabilities({ members, changeMembers })).toEqual(['membership']);
+  expect(listCapabilities({ transferLeadership: async () => ({ type: 'done' }) })).toEqual([
+    'leadership',
+  ]);
+  expect(listCapabilities(admin)).toEqual(['membership', 'leadership']);
 });

@@ -17,12 +17,12 @@ import { extended } from './extended.ts';
 const CHANGE_NS_MAX = 15 * SECOND;
 const TRANSFER_NS_MAX = 10 * SECOND;
 /** Timeouts for a single admin request. */
-const CHANGE_ANSWER_NS_MAX = 5 * SECOND;
-const TRANSFER_ANSWER_NS_MAX = 2 * SECOND;
-const LOOK_NS_MAX = 500 * MILLISECOND;
+const CHANGE_RESPONSE_NS_MAX = 5 * SECOND;
+const TRANSFER_RESPONSE_NS_MAX = 2 * SECOND;
+const PROBE_NS_MAX = 500 * MILLISECOND;
 /** The interval between checks of a request's effect, and the delay before a retry. */
-const LOOK_STEP_NS = 20 * MILLISECOND;
-const AGAIN_NS = 100 * MILLISECOND;
+const PROBE_INTERVAL_NS = 20 * MILLISECOND;
+const RETRY_DELAY_NS = 100 * MILLISECOND;
 
 export interface SteeringParts {
   readonly target: Pick<Target, 'probe' | 'admin'>;
@@ -41,12 +41,12 @@ export function steeringOf({ admin }: Pick<Target, 'admin'>): readonly Capabilit
 }
 
 /** Adds membership changes and leadership transfers, as far as the target supports them. */
-export function withSteering(cluster: Cluster, parts: SteeringParts): Cluster {
-  const steering = new Steering(cluster, parts);
-  const capabilities = steeringOf(parts.target);
+export function withSteering(cluster: Cluster, options: SteeringParts): Cluster {
+  const operations = new AdminOperations(cluster, options);
+  const capabilities = steeringOf(options.target);
   return extended(cluster, {
-    ...(capabilities.includes('membership') ? { membership: steering.membership } : {}),
-    ...(capabilities.includes('leadership') ? { leadership: steering.leadership } : {}),
+    ...(capabilities.includes('membership') ? { membership: operations.membership } : {}),
+    ...(capabilities.includes('leadership') ? { leadership: operations.leadership } : {}),
   });
 }
 
@@ -56,22 +56,22 @@ interface Leader {
 }
 
 /** An admin request that is retried until its effect is observed. */
-interface Pursuit {
-  readonly asked: AdminRequest['asked'];
+interface RetriedRequest {
+  readonly requested: AdminRequest['asked'];
   readonly limitNs: number;
   /** Returns true once the cluster is in the requested state. */
   readonly isDone: (leader: Leader) => Promise<boolean>;
   /** Sends the request. Returns undefined if it cannot be sent yet. */
-  readonly ask: (leader: Leader, timeoutNs: number) => Promise<AdminOutcome | undefined>;
+  readonly send: (leader: Leader, timeoutNs: number) => Promise<AdminOutcome | undefined>;
 }
 
-class Steering {
+class AdminOperations {
   readonly #cluster: Cluster;
-  readonly #parts: SteeringParts;
+  readonly #options: SteeringParts;
 
-  constructor(cluster: Cluster, parts: SteeringParts) {
+  constructor(cluster: Cluster, options: SteeringParts) {
     this.#cluster = cluster;
-    this.#parts = parts;
+    this.#options = options;
   }
 
   get membership(): MembershipControl {
@@ -88,38 +88,40 @@ class Steering {
   }
 
   #change(voters: readonly NodeId[]): Promise<AdminRequest> {
-    const { admin } = this.#parts.target;
+    const { admin } = this.#options.target;
     let known: Members | undefined;
-    return this.#pursue({
-      asked: voters,
+    return this.#retryUntilDone({
+      requested: voters,
       limitNs: CHANGE_NS_MAX,
       isDone: async ({ node }) => {
         known = await this.#members(node);
-        return known !== undefined && isAtRest(known) && areSame(known.voters, voters);
+        return (
+          known !== undefined && isMembershipStable(known) && haveSameNodes(known.voters, voters)
+        );
       },
-      ask: async ({ node }, timeoutNs) => {
+      send: async ({ node }, timeoutNs) => {
         // Do not send a request while a change is in progress: it may be this same change.
-        if (known === undefined || !isAtRest(known)) return undefined;
-        const limitNs = Math.min(timeoutNs, CHANGE_ANSWER_NS_MAX);
+        if (known === undefined || !isMembershipStable(known)) return undefined;
+        const limitNs = Math.min(timeoutNs, CHANGE_RESPONSE_NS_MAX);
         return admin?.changeMembers?.(this.#cluster.url(node), voters, limitNs);
       },
     });
   }
 
   async #transfer(to: NodeId): Promise<AdminRequest> {
-    const { admin } = this.#parts.target;
+    const { admin } = this.#options.target;
     let led: AdminRequest['led'];
     let termBefore: number | undefined;
-    const request = await this.#pursue({
-      asked: to,
+    const request = await this.#retryUntilDone({
+      requested: to,
       limitNs: TRANSFER_NS_MAX,
       isDone: async ({ node, term }) => {
         termBefore ??= term;
         led = node === to ? { term, termBefore } : undefined;
         return led !== undefined;
       },
-      ask: async ({ node }, timeoutNs) => {
-        const limitNs = Math.min(timeoutNs, TRANSFER_ANSWER_NS_MAX);
+      send: async ({ node }, timeoutNs) => {
+        const limitNs = Math.min(timeoutNs, TRANSFER_RESPONSE_NS_MAX);
         return admin?.transferLeadership?.(this.#cluster.url(node), to, limitNs);
       },
     });
@@ -127,38 +129,43 @@ class Steering {
   }
 
   /** Sends the request to the leader until it takes effect. Admin requests are idempotent. */
-  async #pursue({ asked, limitNs, isDone, ask }: Pursuit): Promise<AdminRequest> {
-    const { clock, signal } = this.#parts;
+  async #retryUntilDone({
+    requested,
+    limitNs,
+    isDone,
+    send,
+  }: RetriedRequest): Promise<AdminRequest> {
+    const { clock, signal } = this.#options;
     const startedNs = clock.now();
     const leftNs = (): number => startedNs + limitNs - clock.now();
     let outcome: AdminOutcome = { type: 'refused', error: 'no leader was available' };
     let attempts = 0;
     let notBeforeNs = startedNs;
     const ended = (last: AdminOutcome): AdminRequest => {
-      return { asked, outcome: last, attempts, startedNs, endedNs: clock.now() };
+      return { asked: requested, outcome: last, attempts, startedNs, endedNs: clock.now() };
     };
     for (;;) {
       const leader = await this.#leader();
       if (leader !== undefined) {
         if (await isDone(leader)) return ended({ type: 'done' });
         if (leftNs() > 0 && clock.now() >= notBeforeNs) {
-          const answer = await ask(leader, leftNs());
-          if (answer !== undefined) {
+          const response = await send(leader, leftNs());
+          if (response !== undefined) {
             attempts++;
-            outcome = isWorse(answer, outcome) ? answer : outcome;
-            notBeforeNs = clock.now() + AGAIN_NS;
+            outcome = shouldReplaceOutcome(response, outcome) ? response : outcome;
+            notBeforeNs = clock.now() + RETRY_DELAY_NS;
             // The leader reported success, so verify the result immediately.
-            if (answer.type === 'done' && leftNs() > 0) continue;
+            if (response.type === 'done' && leftNs() > 0) continue;
           }
         }
       }
-      if (leftNs() <= 0 || signal.aborted) return ended(unseen(outcome));
-      await clock.sleep(Math.min(LOOK_STEP_NS, leftNs()), signal);
+      if (leftNs() <= 0 || signal.aborted) return ended(markUnconfirmed(outcome));
+      await clock.sleep(Math.min(PROBE_INTERVAL_NS, leftNs()), signal);
     }
   }
 
   async #members(node: NodeId): Promise<Members | undefined> {
-    return this.#parts.target.admin?.members?.(this.#cluster.url(node), LOOK_NS_MAX);
+    return this.#options.target.admin?.members?.(this.#cluster.url(node), PROBE_NS_MAX);
   }
 
   /** Returns the node that claims leadership in the highest term, if there is one. */
@@ -166,7 +173,7 @@ class Steering {
     const { nodes } = this.#cluster;
     const leaders = await Promise.all(
       nodes.map(async (node): Promise<readonly Leader[]> => {
-        const status = await this.#parts.target.probe(this.#cluster.url(node), LOOK_NS_MAX);
+        const status = await this.#options.target.probe(this.#cluster.url(node), PROBE_NS_MAX);
         if (status === undefined || 'failure' in status) return [];
         const { role, term } = status;
         return role === 'leader' && term !== undefined ? [{ node, term }] : [];
@@ -177,21 +184,21 @@ class Steering {
 }
 
 /** A later rejection must not replace the outcome of an attempt that may have taken effect. */
-function isWorse(answer: AdminOutcome, before: AdminOutcome): boolean {
-  return before.type === 'refused' || answer.type !== 'refused';
+function shouldReplaceOutcome(response: AdminOutcome, before: AdminOutcome): boolean {
+  return before.type === 'refused' || response.type !== 'refused';
 }
 
 /** An acknowledged request whose effect was not observed may still take effect later. */
-function unseen(outcome: AdminOutcome): AdminOutcome {
+function markUnconfirmed(outcome: AdminOutcome): AdminOutcome {
   return outcome.type === 'done'
     ? { type: 'unknown', error: 'the request was acknowledged, but no leader showed its effect' }
     : outcome;
 }
 
-function isAtRest({ outgoing, isCommitted = true }: Members): boolean {
+function isMembershipStable({ outgoing, isCommitted = true }: Members): boolean {
   return outgoing.length === 0 && isCommitted;
 }
 
-function areSame(some: readonly NodeId[], others: readonly NodeId[]): boolean {
+function haveSameNodes(some: readonly NodeId[], others: readonly NodeId[]): boolean {
   return some.length === others.length && some.every((node) => others.includes(node));
 }

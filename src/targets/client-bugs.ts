@@ -4,7 +4,7 @@ import type { Target } from '../contracts/target.ts';
 type Json = Invocation['value'];
 
 /** A buggy client falsifies one in this many operations. */
-const EVERY = 50;
+const BUG_PERIOD = 50;
 
 /** A bug injected into the clients. It works with any store, and shows what a run would detect. */
 export interface ClientBug {
@@ -14,14 +14,14 @@ export interface ClientBug {
   /** Returns a fake completion that replaces the operation, or undefined to run it normally. */
   readonly lie: (
     invocation: Invocation,
-    memory: Memory,
+    memory: SharedReadHistory,
   ) => Extract<Completion, { readonly type: 'ok' }> | undefined;
   /** Modifies the value of a successful operation. */
-  readonly distort?: (value: Json, memory: Memory) => Json;
+  readonly distort?: (value: Json, memory: SharedReadHistory) => Json;
 }
 
 /** The state that all clients of a run share. */
-class Memory {
+class SharedReadHistory {
   /** The last two distinct read results of each key, oldest first. */
   readonly #values = new Map<string, Completion[]>();
   readonly #counts = new Map<string, number>();
@@ -30,10 +30,10 @@ class Memory {
   isDue(f: string): boolean {
     const count = (this.#counts.get(f) ?? 0) + 1;
     this.#counts.set(f, count);
-    return count % EVERY === 0;
+    return count % BUG_PERIOD === 0;
   }
 
-  note({ key = '' }: Invocation, completion: Completion): void {
+  recordRead({ key = '' }: Invocation, completion: Completion): void {
     if (completion.type !== 'ok') return;
     const seen = this.#values.get(key) ?? [];
     const last = seen.at(-1);
@@ -42,7 +42,7 @@ class Memory {
   }
 
   /** Returns the read result that preceded the key's current value. */
-  before({ key = '' }: Invocation): Extract<Completion, { readonly type: 'ok' }> | undefined {
+  previousRead({ key = '' }: Invocation): Extract<Completion, { readonly type: 'ok' }> | undefined {
     const [old, ...newer] = this.#values.get(key) ?? [];
     return newer.length > 0 && old?.type === 'ok' ? old : undefined;
   }
@@ -57,59 +57,62 @@ export const WRITES: ReadonlySet<string> = new Set(['write', 'put', 'add', 'appe
 
 const losesWrites: ClientBug = {
   name: 'client-loses-writes',
-  clientSees: `one write in ${EVERY} is acknowledged but never reaches the store`,
+  clientSees: `one write in ${BUG_PERIOD} is acknowledged but never reaches the store`,
   source: 'any store that acknowledges a write before storing it',
   lie: ({ f, value }, memory) =>
     WRITES.has(f) && memory.isDue(f) ? { type: 'ok', value } : undefined,
 };
 
-const readsOld: ClientBug = {
+const readsStaleValues: ClientBug = {
   name: 'client-reads-old-values',
-  clientSees: `one read in ${EVERY} returns an overwritten value`,
+  clientSees: `one read in ${BUG_PERIOD} returns an overwritten value`,
   source: 'any store that reads from a lagging replica',
   lie(invocation, memory) {
     if (!READS.has(invocation.f)) return undefined;
-    const old = memory.before(invocation);
+    const old = memory.previousRead(invocation);
     return old !== undefined && memory.isDue(invocation.f) ? old : undefined;
   },
 };
 
 /** Transaction workloads never write a negative number. */
-const INVENTED = -1;
+const INVENTED_VALUE = -1;
 
 /** The client bug for transactions. Weak isolation allows stale reads, but never this. */
 export const INVENTS_VALUES: ClientBug = {
   name: 'client-invents-values',
-  clientSees: `one read in ${EVERY} within transactions returns a value that was never written`,
+  clientSees: `one read in ${BUG_PERIOD} within transactions returns a value that was never written`,
   source: 'any store that corrupts data',
   lie: () => undefined,
-  distort(parts, memory) {
-    if (!Array.isArray(parts)) return parts;
-    return parts.map((part: Json): Json => {
-      const isRead = Array.isArray(part) && (part[0] === 'r' || part[0] === 'read');
-      if (!isRead || !memory.isDue('read')) return part;
-      return part.with(2, Array.isArray(part[2]) ? [...part[2], INVENTED] : INVENTED);
+  distort(microOps, memory) {
+    if (!Array.isArray(microOps)) return microOps;
+    return microOps.map((microOp: Json): Json => {
+      const isRead = Array.isArray(microOp) && (microOp[0] === 'r' || microOp[0] === 'read');
+      if (!isRead || !memory.isDue('read')) return microOp;
+      return microOp.with(
+        2,
+        Array.isArray(microOp[2]) ? [...microOp[2], INVENTED_VALUE] : INVENTED_VALUE,
+      );
     });
   },
 };
 
 export const CLIENT_BUGS: ReadonlyMap<string, ClientBug> = new Map(
-  [losesWrites, readsOld, INVENTS_VALUES].map((bug) => [bug.name, bug]),
+  [losesWrites, readsStaleValues, INVENTS_VALUES].map((bug) => [bug.name, bug]),
 );
 
 /** Wraps a target so that its clients have the bug. */
 export function withClientBug(target: Target, { lie, distort }: ClientBug): Target {
-  const memory = new Memory();
+  const memory = new SharedReadHistory();
   return {
     ...target,
     connect(url, options): Client {
       const client = target.connect(url, options);
       return {
         async invoke(invocation, deadlineNs) {
-          const lied = lie(invocation, memory);
-          if (lied !== undefined) return lied;
+          const faked = lie(invocation, memory);
+          if (faked !== undefined) return faked;
           const completion = await client.invoke(invocation, deadlineNs);
-          if (READS.has(invocation.f)) memory.note(invocation, completion);
+          if (READS.has(invocation.f)) memory.recordRead(invocation, completion);
           if (distort === undefined || completion.type !== 'ok') return completion;
           return { ...completion, value: distort(completion.value, memory) };
         },

@@ -4,7 +4,7 @@ import type { Target } from '../contracts/target.ts';
 import { withKeyPrefix } from './key-prefix.ts';
 
 test('withKeyPrefix adds the prefix to every key and changes nothing else', async () => {
-  const asked: Invocation[] = [];
+  const invocations: Invocation[] = [];
   let isClosed = false;
   const target: Target = {
     name: 'some',
@@ -16,7 +16,7 @@ test('withKeyPrefix adds the prefix to every key and changes nothing else', asyn
     probe: async () => ({}),
     connect: () => ({
       async invoke(invocation) {
-        asked.push(invocation);
+        invocations.push(invocation);
         return { type: 'ok', value: 1 };
       },
       [Symbol.asyncDispose]: async () => void (isClosed = true),
@@ -37,7 +37,7 @@ test('withKeyPrefix adds the prefix to every key and changes nothing else', asyn
     expect(ok).toEqual({ type: 'ok', value: 1 });
     await client.invoke({ f: 'add', value: 2 }, 1);
   }
-  expect(asked).toEqual([
+  expect(invocations).toEqual([
     { f: 'read', key: 'run7-k1', value: null },
     { f: 'add', key: 'run7-', value: 2 },
   ]);

@@ -9,11 +9,11 @@ type Json = Invocation['value'];
  */
 export function withKeyPrefix(target: Target, prefix: string): Target {
   const { requests } = target;
-  const prefixed = (invocation: Invocation): Invocation =>
+  const addPrefix = (invocation: Invocation): Invocation =>
     hasKeysInParts(invocation)
-      ? { ...invocation, value: renamed(invocation.value, (key) => `${prefix}${key}`) }
+      ? { ...invocation, value: renameKeys(invocation.value, (key) => `${prefix}${key}`) }
       : { ...invocation, key: `${prefix}${invocation.key ?? ''}` };
-  const unprefixed = (key: string): string =>
+  const removePrefix = (key: string): string =>
     key.startsWith(prefix) ? key.slice(prefix.length) : key;
   return {
     ...target,
@@ -21,16 +21,16 @@ export function withKeyPrefix(target: Target, prefix: string): Target {
       ? {}
       : {
           requests: {
-            requestOf: (invocation, options) => requests.requestOf(prefixed(invocation), options),
+            requestOf: (invocation, options) => requests.requestOf(addPrefix(invocation), options),
           },
         }),
     connect(url, options) {
       const client = target.connect(url, options);
       return {
         async invoke(invocation, deadlineNs) {
-          const completion = await client.invoke(prefixed(invocation), deadlineNs);
+          const completion = await client.invoke(addPrefix(invocation), deadlineNs);
           if (completion.type !== 'ok' || !hasKeysInParts(invocation)) return completion;
-          return { ...completion, value: renamed(completion.value, unprefixed) };
+          return { ...completion, value: renameKeys(completion.value, removePrefix) };
         },
         [Symbol.asyncDispose]: () => client[Symbol.asyncDispose](),
       };
@@ -43,9 +43,9 @@ export function hasKeysInParts({ f, key }: Invocation): boolean {
   return f === 'txn' && key === undefined;
 }
 
-function renamed(parts: Json, rename: (key: string) => string): Json {
-  if (!Array.isArray(parts)) return parts;
-  return parts.map((part: Json) =>
-    Array.isArray(part) ? part.with(1, rename(String(part[1]))) : part,
+function renameKeys(microOps: Json, rename: (key: string) => string): Json {
+  if (!Array.isArray(microOps)) return microOps;
+  return microOps.map((microOp: Json) =>
+    Array.isArray(microOp) ? microOp.with(1, rename(String(microOp[1]))) : microOp,
   );
 }

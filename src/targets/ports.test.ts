@@ -34,7 +34,7 @@ function makeRequests(hasLinks: boolean): readonly LaunchRequest[] {
 /** Extracts the listen addresses of each server that needs more than one peer port. */
 const LISTENERS: Readonly<Record<string, (request: LaunchRequest) => readonly string[]>> = {
   consul(request) {
-    const spec = consulNode(request, { program: PROGRAM, keeper: ['node', 'wrapper'] });
+    const spec = consulNode(request, { program: PROGRAM, wrapper: ['node', 'wrapper'] });
     const { args }: Pick<KeptConsul, 'args'> =
       request.common === undefined ? spec : JSON.parse(spec.args[1] ?? '');
     const flag = (name: string) => args.find((arg) => arg.startsWith(`-${name}=`))?.split('=')[1];

@@ -5,17 +5,22 @@ import { makeRaftTarget } from './raft/index.ts';
 
 const read = { f: 'read', key: 'k', value: null };
 
-function asked(target: Target, readMode: string, model = 'cas-register', invocation = read) {
+function prepareRequest(
+  target: Target,
+  readMode: string,
+  model = 'cas-register',
+  invocation = read,
+) {
   return target.requests?.requestOf(invocation, { readMode, model });
 }
 
 test('the raft and etcd targets convert an operation to an HTTP request in the given read mode', () => {
-  expect(asked(makeRaftTarget(), 'lease')).toEqual({
+  expect(prepareRequest(makeRaftTarget(), 'lease')).toEqual({
     method: 'GET',
     path: '/kv/k?consistency=lease',
   });
   const body = (readMode: string): unknown =>
-    JSON.parse(asked(makeEtcdTarget(), readMode)?.body ?? '');
+    JSON.parse(prepareRequest(makeEtcdTarget(), readMode)?.body ?? '');
   expect(body('linearizable')).toEqual({ key: 'aw==' });
   expect(body('serializable')).toEqual({ key: 'aw==', serializable: true });
 });
@@ -23,6 +28,6 @@ test('the raft and etcd targets convert an operation to an HTTP request in the g
 test('an operation that needs several requests has no prepared request', () => {
   const acquire = { f: 'acquire', key: 'k', value: null };
   const expiring = { ...acquire, value: 500 as never };
-  expect(asked(makeEtcdTarget(), 'linearizable', 'lease-lock', expiring)).toBeUndefined();
-  expect(asked(makeRaftTarget(), 'lease', 'cas-register', acquire)).toBeUndefined();
+  expect(prepareRequest(makeEtcdTarget(), 'linearizable', 'lease-lock', expiring)).toBeUndefined();
+  expect(prepareRequest(makeRaftTarget(), 'lease', 'cas-register', acquire)).toBeUndefined();
 });

@@ -17,17 +17,17 @@ import { makeRaftTarget, type RaftTarget } from './raft/index.ts';
 // The timeout allows for a busy machine.
 vi.setConfig({ testTimeout: 120_000 });
 
-interface Steered {
+interface AdminTestCase {
   readonly target: RaftTarget | EtcdTarget;
   readonly settings: Readonly<Record<string, string>>;
 }
 
 // Long election timeouts keep a busy machine from electing a node before its transfer.
-const RAFT: Steered = {
+const RAFT: AdminTestCase = {
   target: makeRaftTarget(),
   settings: { 'raft.electionTimeout': '2000..3000ms', 'raft.heartbeatInterval': '50ms' },
 };
-const ETCD: Steered = {
+const ETCD: AdminTestCase = {
   target: makeEtcdTarget(),
   settings: { 'etcd.electionTimeout': '2s', 'etcd.heartbeatInterval': '50ms' },
 };
@@ -35,7 +35,7 @@ const TARGETS = [RAFT, ...((await present('etcd')) ? [ETCD] : [])];
 const CONNECT = { readMode: 'linearizable', model: 'cas-register', inSessions: false };
 
 /** Launches three real local members and one spare node. */
-async function launch({ target, settings }: Steered): Promise<Cluster> {
+async function launch({ target, settings }: AdminTestCase): Promise<Cluster> {
   const directory = mkdtempSync(join(tmpdir(), 'gong-admin-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   const cluster = await launchLocalCluster({
@@ -52,8 +52,8 @@ async function launch({ target, settings }: Steered): Promise<Cluster> {
   return withSteering(cluster, { target, clock: systemClock(), signal });
 }
 
-describe.each(TARGETS)('admin operations of $target.name', (steered) => {
-  const { target } = steered;
+describe.each(TARGETS)('admin operations of $target.name', (testCase) => {
+  const { target } = testCase;
 
   /** Retries the write, because a node rejects it until it knows a leader. */
   async function write(cluster: Cluster, node: NodeId, value: number): Promise<Completion> {
@@ -69,7 +69,7 @@ describe.each(TARGETS)('admin operations of $target.name', (steered) => {
     );
   }
 
-  async function leaderOf(cluster: Cluster): Promise<NodeId> {
+  async function waitForLeader(cluster: Cluster): Promise<NodeId> {
     const found = async (): Promise<NodeId> => {
       for (const node of cluster.nodes) {
         const status = await target.probe(cluster.url(node), SECOND);
@@ -81,7 +81,7 @@ describe.each(TARGETS)('admin operations of $target.name', (steered) => {
   }
 
   test('a spare node can join and serve, and the leader can be removed and added again', async () => {
-    const cluster = await launch(steered);
+    const cluster = await launch(testCase);
     const membership = defined(cluster.membership, 'the target supports membership changes');
     const [n1, n2, n3, n4] = ['n1', 'n2', 'n3', 'n4'].map(nodeId) as [
       NodeId,
@@ -95,12 +95,12 @@ describe.each(TARGETS)('admin operations of $target.name', (steered) => {
     expect(await membership.change([n1, n2, n3, n4])).toMatchObject({ outcome: { type: 'done' } });
     await write(cluster, n4, 2);
 
-    const leader = await leaderOf(cluster);
+    const leader = await waitForLeader(cluster);
     const rest = cluster.nodes.filter((node) => node !== leader);
     expect(await membership.change(rest)).toMatchObject({ outcome: { type: 'done' } });
     const next = await vi.waitFor(
       async () => {
-        const found = await leaderOf(cluster);
+        const found = await waitForLeader(cluster);
         expect(found).not.toBe(leader);
         return found;
       },
@@ -119,11 +119,11 @@ describe.each(TARGETS)('admin operations of $target.name', (steered) => {
   });
 
   test('leadership can be transferred to each member, and the term increases each time', async () => {
-    const cluster = await launch(steered);
+    const cluster = await launch(testCase);
     const leadership = defined(cluster.leadership, 'the target supports leadership transfers');
     const n1 = nodeId('n1');
     await write(cluster, n1, 1);
-    const first = await leaderOf(cluster);
+    const first = await waitForLeader(cluster);
     const members = ['n1', 'n2', 'n3'].map(nodeId);
     for (const [i, node] of [...members.filter((one) => one !== first), first].entries()) {
       const request = await leadership.transfer(node);

@@ -5,20 +5,20 @@ import { makeEtcdTarget } from './etcd/index.ts';
 import { makeRaftTarget } from './raft/index.ts';
 import { fittingWorkload } from './workload-fit.ts';
 
-const fit = (target: Target, word?: string, models?: readonly string[]) =>
-  fittingWorkload(target, { consistency: 'linearizable', models }, workloads.get(word ?? ''));
+const choose = (target: Target, name?: string, models?: readonly string[]) =>
+  fittingWorkload(target, { consistency: 'linearizable', models }, workloads.get(name ?? ''));
 
-const mine = (...functions: readonly string[]): Target => ({
+const targetWithFunctions = (...functions: readonly string[]): Target => ({
   ...makeRaftTarget(),
   name: 'mine',
   functions,
   hasSessions: false,
 });
 
-test.each([makeRaftTarget(), makeEtcdTarget(), mine('read', 'write', 'cas')])(
+test.each([makeRaftTarget(), makeEtcdTarget(), targetWithFunctions('read', 'write', 'cas')])(
   'the register workload is the default for a target that supports it',
   (target) => {
-    expect(fit(target)).toMatchObject({
+    expect(choose(target)).toMatchObject({
       workload: { name: 'register' },
       workloadRemark: undefined,
     });
@@ -33,7 +33,7 @@ test.each([
 ])(
   'a target that supports only %j defaults to the %s workload, with an explanation',
   (functions, name) => {
-    const { workload, workloadRemark } = fit(mine(...functions));
+    const { workload, workloadRemark } = choose(targetWithFunctions(...functions));
     expect(workload.name).toBe(name);
     expect(workloadRemark).toMatch(`using workload ${name},`);
   },
@@ -41,17 +41,17 @@ test.each([
 
 test("the default workload matches a model that the target's guarantee lists", () => {
   const all = ['read', 'write', 'cas', 'get', 'put', 'delete', 'append'];
-  expect(fit(mine(...all), undefined, ['kv']).workload.name).toBe('kv');
+  expect(choose(targetWithFunctions(...all), undefined, ['kv']).workload.name).toBe('kv');
 });
 
 test('a workload that the user requested is never replaced', () => {
-  const target = mine('read', 'write');
-  expect(fit(target, 'churn').workload.name).toBe('churn');
-  expect(() => fit(target, 'register')).toThrow('--workload register');
+  const target = targetWithFunctions('read', 'write');
+  expect(choose(target, 'churn').workload.name).toBe('churn');
+  expect(() => choose(target, 'register')).toThrow('--workload register');
 });
 
 test('the error for a target that supports no workload lists the operations that the default needs', () => {
-  expect(() => fit(mine('read'))).toThrow(
+  expect(() => choose(targetWithFunctions('read'))).toThrow(
     expect.objectContaining({ code: 'GONG-E147', why: expect.stringContaining('write, cas') }),
   );
 });

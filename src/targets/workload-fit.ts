@@ -21,17 +21,17 @@ export interface FittingWorkload {
 export function fittingWorkload(
   target: Target,
   promise: ConsistencyPromise,
-  named: Workload | undefined,
+  requested: Workload | undefined,
 ): FittingWorkload {
-  const wanted = named ?? WORKLOAD_DEFAULT;
-  const unfit = misfit(target, promise, wanted);
-  if (unfit === undefined) return { workload: wanted, workloadRemark: undefined };
+  const wanted = requested ?? WORKLOAD_DEFAULT;
+  const mismatch = misfit(target, promise, wanted);
+  if (mismatch === undefined) return { workload: wanted, workloadRemark: undefined };
   const workload =
-    named ?? [...workloads.values()].find((one) => misfit(target, promise, one) === undefined);
-  if (workload === undefined || workload === named) throw unfit;
+    requested ?? [...workloads.values()].find((one) => misfit(target, promise, one) === undefined);
+  if (workload === undefined || workload === requested) throw mismatch;
   return {
     workload,
-    workloadRemark: `using workload ${workload.name}, because ${unfit.message}: ${unfit.why}`,
+    workloadRemark: `using workload ${workload.name}, because ${mismatch.message}: ${mismatch.why}`,
   };
 }
 

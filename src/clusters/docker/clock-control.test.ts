@@ -32,32 +32,32 @@ describe.skipIf(!hasEngine)('clock faults in containers', () => {
       uses: new Set(['clocks']),
     });
     clocks = defined(cluster.clocks, 'the cluster was launched with clock faults');
-    await Promise.all(cluster.nodes.map((node) => vi.waitFor(() => ask(node), 30_000)));
+    await Promise.all(cluster.nodes.map((node) => vi.waitFor(() => send(node), 30_000)));
   });
   afterAll(async () => {
     await cluster[Symbol.asyncDispose]();
     rmSync(logDir, { recursive: true, force: true });
   });
 
-  function ask(node: NodeId): Promise<Response> {
+  function send(node: NodeId): Promise<Response> {
     return fetch(`${cluster.url(node)}/status`, { signal: AbortSignal.timeout(10_000) });
   }
 
   /** Returns the node's reported clock offset from this machine, rounded to hours. */
   async function hoursAhead(node: NodeId): Promise<number> {
     const date = defined(
-      (await ask(node)).headers.get('date') ?? undefined,
+      (await send(node)).headers.get('date') ?? undefined,
       'responses have a Date header',
     );
     return Math.round((Date.parse(date) - Date.now()) / 1000 / HOUR_S) + 0;
   }
 
   async function upMs(node: NodeId): Promise<number> {
-    return ((await (await ask(node)).json()) as FakeStatus).upMs;
+    return ((await (await send(node)).json()) as FakeStatus).upMs;
   }
 
   test('clock jumps affect only the chosen nodes, add up, heal, and leave monotonic time alone', async () => {
-    const begunMs = performance.now();
+    const startedMs = performance.now();
     const upBefore = await upMs(n1);
     const back = await clocks.jump([n1], -5 * HOUR_S * SECOND);
     expect([await hoursAhead(n1), await hoursAhead(n2)]).toEqual([-5, 0]);
@@ -70,12 +70,12 @@ describe.skipIf(!hasEngine)('clock faults in containers', () => {
     expect([await hoursAhead(n1), await hoursAhead(n2)]).toEqual([0, 0]);
     const passedMs = (await upMs(n1)) - upBefore;
     expect(passedMs).toBeGreaterThan(0);
-    expect(passedMs).toBeLessThanOrEqual(performance.now() - begunMs);
+    expect(passedMs).toBeLessThanOrEqual(performance.now() - startedMs);
 
-    const seen = ahead.seen.map((look) => {
-      const aheadNs = look.type === 'clock' ? look.aheadNs : null;
+    const seen = ahead.seen.map((observation) => {
+      const aheadNs = observation.type === 'clock' ? observation.aheadNs : null;
       const hours = aheadNs === null ? null : Math.round(aheadNs / SECOND / HOUR_S) + 0;
-      return [look.node, 'moment' in look && look.moment, hours];
+      return [observation.node, 'moment' in observation && observation.moment, hours];
     });
     expect(seen).toEqual([
       [n1, 'before', -5],
@@ -93,7 +93,7 @@ describe.skipIf(!hasEngine)('clock faults in containers', () => {
     await processes.kill(n1);
     await clocks.jump([n1], HOUR_S * SECOND);
     await processes.start(n1);
-    await vi.waitFor(() => ask(n1), 30_000);
+    await vi.waitFor(() => send(n1), 30_000);
     expect(await hoursAhead(n1)).toBe(8);
     await clocks.healAll();
     expect(await hoursAhead(n1)).toBe(0);

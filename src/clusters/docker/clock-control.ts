@@ -9,8 +9,8 @@ import type { Pods } from './pods.ts';
 import { SeenFaults } from './seen-faults.ts';
 
 /** The pod's shell writes the node's clock offset to a file here, in the form `+3600`. */
-const DIRECTORY = '/clock';
-const OFFSET_FILE = `${DIRECTORY}/ahead`;
+const CLOCK_DIRECTORY = '/clock';
+const OFFSET_FILE = `${CLOCK_DIRECTORY}/ahead`;
 /**
  * libfaketime intercepts wall-clock calls to the C library and rereads the offset file on each
  * call. The dynamic linker expands `$LIB` to the architecture's library directory.
@@ -27,16 +27,16 @@ const ENVIRONMENT = [
   'FAKETIME_DISABLE_SHM=1',
 ];
 /** A node refreshes the time for its `Date` response header only once per second. */
-const SHOWN_MS_MAX = 10_000;
-const LOOK_MS = 50;
-const ERROR_NS = 2 * SECOND;
+const CONFIRM_MS_MAX = 10_000;
+const PROBE_INTERVAL_MS = 50;
+const TOLERANCE_NS = 2 * SECOND;
 
 /** Wall-clock faults. They affect only nodes that read the time through the C library. */
 export const CLOCK_FEATURE: PodFeature = {
   capabilities: ['clocks'],
   async open() {
     return {
-      shared: [DIRECTORY],
+      shared: [CLOCK_DIRECTORY],
       adapt: async (_node, options) => ({
         ...options,
         Env: [...(options.Env ?? []), ...ENVIRONMENT],
@@ -92,26 +92,26 @@ class PodClocks implements ClockControl {
     // SAFETY: replace the file atomically. A node exits if it reads a partial or empty file.
     const write = `echo ${offset} >${OFFSET_FILE}.new && mv ${OFFSET_FILE}.new ${OFFSET_FILE}`;
     await this.#pods.pod(node).shell.run(write);
-    const deadline = performance.now() + SHOWN_MS_MAX;
+    const deadline = performance.now() + CONFIRM_MS_MAX;
     for (;;) {
       const shownNs = await this.#aheadNs(node);
-      if (shownNs === null || Math.abs(shownNs - aheadNs) <= ERROR_NS) return;
+      if (shownNs === null || Math.abs(shownNs - aheadNs) <= TOLERANCE_NS) return;
       if (performance.now() > deadline) {
         const off = formatDuration(Math.abs(shownNs - aheadNs));
         throw new Error(
           `could not set the clock of ${node}: it differs from the requested time by ${off}`,
         );
       }
-      await sleep(LOOK_MS);
+      await sleep(PROBE_INTERVAL_MS);
     }
   }
 
   /** Measures the clock offset from the node's `Date` header. Returns null without a response. */
   async #aheadNs(node: NodeId): Promise<number | null> {
     const { address, shell } = this.#pods.pod(node);
-    const ask = `printf 'HEAD / HTTP/1.0\\r\\n\\r\\n' | busybox nc -w 1 ${address} ${CLIENT_PORT}`;
-    const answer = await shell.run(`${ask} || true`);
-    const date = /^date: (.+)$/im.exec(answer)?.[1];
+    const command = `printf 'HEAD / HTTP/1.0\\r\\n\\r\\n' | busybox nc -w 1 ${address} ${CLIENT_PORT}`;
+    const response = await shell.run(`${command} || true`);
+    const date = /^date: (.+)$/im.exec(response)?.[1];
     const shownMs = date === undefined ? NaN : Date.parse(date);
     return Number.isNaN(shownMs) ? null : (shownMs - Date.now()) * MILLISECOND;
   }

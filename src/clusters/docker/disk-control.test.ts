@@ -8,7 +8,7 @@ import { type Pod, Pods } from './pods.ts';
 const n1 = nodeId('n1');
 
 /** Creates one node and its disk, with a fake Docker engine. */
-function scene() {
+function setUpDisk() {
   const pods = new Pods([n1]);
   const exits: unknown[] = [];
   pods.onUnexpectedExit(({ code }) => exits.push(code));
@@ -30,21 +30,21 @@ function scene() {
   pods.add({ node: n1, process, container: { id: 'c1' } } as unknown as Pod);
   /** The error message that a probe write returns. */
   let trouble = '';
-  const keeper = {
+  const manager = {
     deviceNumber: () => '7:1',
     run: async (script: string) => (script.startsWith('cat ') ? `1.00 1.01 ${trouble}\n` : ''),
   };
-  const disks = new KeptDisks(keeper as unknown as DiskKeeper, pods);
+  const disks = new KeptDisks(manager as unknown as DiskKeeper, pods);
   const heal = async (fault: DiskFault): Promise<void> => {
     trouble = '';
     await fault[Symbol.asyncDispose]();
   };
-  return { disks, crash, exits, heal, meets: (words: string) => (trouble = words), process };
+  return { disks, crash, exits, heal, meets: (message: string) => (trouble = message), process };
 }
 
 test('a node exit is expected while its disk is full, but is a crash after the heal', async () => {
-  const { disks, crash, exits, heal, meets, process } = scene();
-  meets('No space left');
+  const { disks, crash, exits, heal, meets: failWritesWith, process } = setUpDisk();
+  failWritesWith('No space left');
   const fault = await disks.trouble([n1], { type: 'full' });
   crash(1);
   process.start = async () => crash(2);
@@ -53,7 +53,7 @@ test('a node exit is expected while its disk is full, but is a crash after the h
 });
 
 test('a node that exits while recovering from a power failure is reported as crashed', async () => {
-  const { disks, crash, exits, heal, process } = scene();
+  const { disks, crash, exits, heal, process } = setUpDisk();
   const fault = await disks.failPower([n1]);
   process.start = async () => crash(3);
   await heal(fault);
@@ -61,7 +61,7 @@ test('a node that exits while recovering from a power failure is reported as cra
 });
 
 test('a node exit during a slow disk fault is reported as a crash', async () => {
-  const { disks, crash, exits, heal } = scene();
+  const { disks, crash, exits, heal } = setUpDisk();
   const fault = await disks.trouble([n1], { type: 'slow', writesPerSecond: 5 });
   crash(4);
   await heal(fault);

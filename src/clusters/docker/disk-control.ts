@@ -15,24 +15,24 @@ import { DiskKeeper } from './disk-keeper.ts';
 import type { PodFeature } from './pod-feature.ts';
 import type { Pods } from './pods.ts';
 
-type WriteLook = Extract<DiskLook, { type: 'write' }>;
-type Excuses = ReadonlyMap<NodeId, Disposable>;
+type WriteObservation = Extract<DiskLook, { type: 'write' }>;
+type ExitAllowances = ReadonlyMap<NodeId, Disposable>;
 
 /** The number of synced writes in one disk probe. */
-const WRITES = 5;
+const WRITES_PER_PROBE = 5;
 /** A probe that takes longer than this proves that the disk is slow. */
-const SLOW_LOOK_MS = 6_000;
+const SLOW_PROBE_MS = 6_000;
 /** Time limit for all other probes, generous enough for a busy machine. */
-const LOOK_MS_MAX = 60_000;
-const LOOK_STEP_MS = 20;
+const PROBE_MS_MAX = 60_000;
+const PROBE_INTERVAL_MS = 20;
 /** The directory for probe files. It belongs to the file system, so nodes do not read it. */
-const APART = 'lost+found';
+const PROBE_DIRECTORY = 'lost+found';
 
 /**
  * A shell function that finds a container's cgroup under any name, for cgroup v1 or v2. Throttling
  * by cgroup slows down only the node's own writes.
  */
-const GROUPS = `
+const FIND_CGROUP_SCRIPT = `
 group() {
   if [ ! -d /groups ]; then
     mkdir /groups
@@ -47,10 +47,13 @@ group() {
 /** Gives each node its own disk, into which faults can be injected. */
 export const DISKS_FEATURE: PodFeature = {
   capabilities: ['disks', 'damage'],
-  async open(site) {
-    const keeper = await DiskKeeper.open(site);
+  async open(context) {
+    const manager = await DiskKeeper.open(context);
     return {
-      controls: async (pods) => ({ disks: new KeptDisks(keeper, pods), files: filesOn(keeper) }),
+      controls: async (pods) => ({
+        disks: new KeptDisks(manager, pods),
+        files: createFileControl(manager),
+      }),
       // The devices disappear with the manager's container, which is removed by its run labels.
       [Symbol.asyncDispose]: async () => {},
     };
@@ -59,53 +62,55 @@ export const DISKS_FEATURE: PodFeature = {
 
 /** Injects faults into the disks that a `DiskManager` created. */
 export class KeptDisks implements DiskControl {
-  readonly #keeper: DiskKeeper;
+  readonly #manager: DiskKeeper;
   readonly #pods: Pods;
-  readonly #inForce = new Set<AsyncDisposable>();
+  readonly #activeFaults = new Set<AsyncDisposable>();
 
-  constructor(keeper: DiskKeeper, pods: Pods) {
-    this.#keeper = keeper;
+  constructor(manager: DiskKeeper, pods: Pods) {
+    this.#manager = manager;
     this.#pods = pods;
   }
 
   async trouble(nodes: readonly NodeId[], trouble: DiskTrouble): Promise<DiskFault> {
-    const looks: DiskLook[] = [];
+    const observations: DiskLook[] = [];
     await using healing = new AsyncDisposableStack();
     // A node may exit when it cannot write, but not when its disk is only slow.
-    const excuses: Excuses = trouble.type === 'slow' ? new Map() : this.#excusesOf(nodes, healing);
+    const allowances: ExitAllowances =
+      trouble.type === 'slow' ? new Map() : this.#allowExits(nodes, healing);
     healing.defer(async () => {
       await this.#heal(nodes, trouble);
-      await this.#startAgain(nodes, excuses);
-      looks.push(...(await this.#look(nodes, { isHealed: true, limitMs: LOOK_MS_MAX })));
+      await this.#restart(nodes, allowances);
+      observations.push(...(await this.#probe(nodes, { isHealed: true, limitMs: PROBE_MS_MAX })));
     });
-    await this.#keeper.run(nodes.map((node) => `mounted ${node}`).join('\n'));
-    for (const node of nodes) await this.#begin(node, trouble);
-    const limitMs = trouble.type === 'slow' ? SLOW_LOOK_MS : LOOK_MS_MAX;
-    const seen = await this.#look(nodes, { isHealed: false, limitMs });
-    looks.push(...seen);
-    const spared = seen.find(({ error }) => (error === null) !== (trouble.type === 'slow'));
-    if (spared !== undefined) {
-      const what = spared.error === null ? 'writes succeed' : `writes fail: ${spared.error}`;
+    await this.#manager.run(nodes.map((node) => `mounted ${node}`).join('\n'));
+    for (const node of nodes) await this.#inject(node, trouble);
+    const limitMs = trouble.type === 'slow' ? SLOW_PROBE_MS : PROBE_MS_MAX;
+    const seen = await this.#probe(nodes, { isHealed: false, limitMs });
+    observations.push(...seen);
+    const unaffected = seen.find(({ error }) => (error === null) !== (trouble.type === 'slow'));
+    if (unaffected !== undefined) {
+      const what =
+        unaffected.error === null ? 'writes succeed' : `writes fail: ${unaffected.error}`;
       throw new Error(
-        `the ${trouble.type} disk fault on ${spared.node} did not take effect: ${what}`,
+        `the ${trouble.type} disk fault on ${unaffected.node} did not take effect: ${what}`,
       );
     }
-    return this.#fault(looks, healing.move());
+    return this.#fault(observations, healing.move());
   }
 
   async failPower(nodes: readonly NodeId[]): Promise<DiskFault> {
     const { processes } = this.#pods;
     await using healing = new AsyncDisposableStack();
-    const excuses = this.#excusesOf(nodes, healing);
-    const looks: DiskLook[] = [];
+    const allowances = this.#allowExits(nodes, healing);
+    const observations: DiskLook[] = [];
     healing.defer(async () => {
-      await this.#startAgain(nodes, excuses);
-      for (const node of nodes) looks.push(await this.#afterwards(node));
+      await this.#restart(nodes, allowances);
+      for (const node of nodes) observations.push(await this.#checkMarkerFiles(node));
     });
     // Two marker files distinguish a power failure from a crash. The synced file must survive.
     const synced = (node: NodeId): string => `mounted ${node}
-/usr/sbin/xfs_io -f -c 'pwrite -q 0 4096' -c fsync /mnt/${node}/${APART}/synced`;
-    await this.#keeper.run(nodes.map(synced).join('\n'));
+/usr/sbin/xfs_io -f -c 'pwrite -q 0 4096' -c fsync /mnt/${node}/${PROBE_DIRECTORY}/synced`;
+    await this.#manager.run(nodes.map(synced).join('\n'));
     // Pause all nodes first, so that they lose power at the same moment.
     const running = nodes.filter((node) => processes.pid(node) !== undefined);
     await allEnded(running.map((node) => processes.pause(node)));
@@ -113,47 +118,47 @@ export class KeptDisks implements DiskControl {
     // the node were killed first, the following unmount would flush all of its data.
     const fail = (node: NodeId): string => `/usr/sbin/xfs_io -x -c shutdown /mnt/${node}`;
     // The unsynced file must be lost: all nodes are paused, so no other fsync can flush it.
-    const unsynced = (node: NodeId): string => `echo 1 >/mnt/${node}/${APART}/unsynced`;
-    await this.#keeper.run([...nodes.map(unsynced), ...nodes.map(fail)].join('\n'));
+    const unsynced = (node: NodeId): string => `echo 1 >/mnt/${node}/${PROBE_DIRECTORY}/unsynced`;
+    await this.#manager.run([...nodes.map(unsynced), ...nodes.map(fail)].join('\n'));
     await allEnded(nodes.map((node) => processes.kill(node)));
-    await this.#keeper.run(nodes.map((node) => `repaired ${node}`).join('\n'));
-    return this.#fault(looks, healing.move());
+    await this.#manager.run(nodes.map((node) => `repaired ${node}`).join('\n'));
+    return this.#fault(observations, healing.move());
   }
 
   async healAll(): Promise<void> {
-    await allEnded(Array.from(this.#inForce, async (fault) => fault[Symbol.asyncDispose]()));
+    await allEnded(Array.from(this.#activeFaults, async (fault) => fault[Symbol.asyncDispose]()));
   }
 
-  #fault(looks: readonly DiskLook[], healing: AsyncDisposableStack): DiskFault {
+  #fault(observations: readonly DiskLook[], healing: AsyncDisposableStack): DiskFault {
     let healed: Promise<void> | undefined;
     const fault: DiskFault = {
-      looks,
+      looks: observations,
       [Symbol.asyncDispose]: () => {
-        this.#inForce.delete(fault);
+        this.#activeFaults.delete(fault);
         // A cluster that is shutting down has no disks left to heal.
         healed ??= this.#pods.isEnding ? Promise.resolve() : healing.disposeAsync();
         return healed;
       },
     };
-    this.#inForce.add(fault);
+    this.#activeFaults.add(fault);
     return fault;
   }
 
-  async #begin(node: NodeId, trouble: DiskTrouble): Promise<void> {
-    const place = `/mnt/${node}`;
+  async #inject(node: NodeId, trouble: DiskTrouble): Promise<void> {
+    const mountedPath = `/mnt/${node}`;
     switch (trouble.type) {
       case 'full':
         // A large allocation succeeds only in part; smaller allocations fill the remaining space.
-        await this.#keeper.run(`
-sync -f ${place}
+        await this.#manager.run(`
+sync -f ${mountedPath}
 for size in 1G 1G 1M 64K 4K 4K; do
-  fallocate -l $size ${place}/${APART}/full-$size 2>/dev/null || true
+  fallocate -l $size ${mountedPath}/${PROBE_DIRECTORY}/full-$size 2>/dev/null || true
 done
-until ! dd if=/dev/zero bs=4096 count=64 2>/dev/null >>${place}/${APART}/full; do :; done
-sync -f ${place}`);
+until ! dd if=/dev/zero bs=4096 count=64 2>/dev/null >>${mountedPath}/${PROBE_DIRECTORY}/full; do :; done
+sync -f ${mountedPath}`);
         return;
       case 'read-only':
-        await this.#keeper.run(`mount -o remount,abort ${place}`);
+        await this.#manager.run(`mount -o remount,abort ${mountedPath}`);
         return;
       case 'slow':
         await this.#throttle(node, trouble.writesPerSecond);
@@ -167,20 +172,20 @@ sync -f ${place}`);
     switch (trouble.type) {
       case 'full':
         for (const node of nodes) {
-          await this.#keeper.run(
-            `mounted ${node}\nrm -f /mnt/${node}/${APART}/*\nunmounted ${node}`,
+          await this.#manager.run(
+            `mounted ${node}\nrm -f /mnt/${node}/${PROBE_DIRECTORY}/*\nunmounted ${node}`,
           );
         }
         return;
       case 'read-only':
         // The file system becomes writable again only after a fresh mount.
         await allEnded(nodes.map((node) => this.#pods.processes.kill(node)));
-        await this.#keeper.run(nodes.map((node) => `repaired ${node}`).join('\n'));
+        await this.#manager.run(nodes.map((node) => `repaired ${node}`).join('\n'));
         return;
       case 'slow':
         for (const node of nodes) {
           await this.#throttle(node, undefined);
-          await this.#keeper.run(`unmounted ${node}`);
+          await this.#manager.run(`unmounted ${node}`);
         }
         return;
       default:
@@ -190,39 +195,39 @@ sync -f ${place}`);
 
   /** @param writesPerSecond - undefined removes the limit */
   async #throttle(node: NodeId, writesPerSecond: number | undefined): Promise<void> {
-    const device = this.#keeper.deviceNumber(node);
+    const device = this.#manager.deviceNumber(node);
     const { id } = this.#pods.pod(node).container;
     // A stopped node has no cgroup, and its next cgroup starts without limits.
-    await this.#keeper.run(`${GROUPS}
+    await this.#manager.run(`${FIND_CGROUP_SCRIPT}
 group=$(group ${id})
 if [ -z "$group" ]; then exit 0; fi
 if [ -e "$group/io.max" ]; then echo "${device} wiops=${writesPerSecond ?? 'max'}" >"$group/io.max"
 else echo "${device} ${writesPerSecond ?? 0}" >"$group/blkio.throttle.write_iops_device"; fi`);
   }
 
-  #excusesOf(nodes: readonly NodeId[], healing: AsyncDisposableStack): Excuses {
+  #allowExits(nodes: readonly NodeId[], healing: AsyncDisposableStack): ExitAllowances {
     return new Map(nodes.map((node) => [node, healing.use(this.#pods.excuseExits(node))]));
   }
 
   /** Restarts stopped nodes. Their disks are healed, so another exit counts as a crash. */
-  async #startAgain(nodes: readonly NodeId[], excuses: Excuses): Promise<void> {
+  async #restart(nodes: readonly NodeId[], allowances: ExitAllowances): Promise<void> {
     const { processes } = this.#pods;
     const down = nodes.filter((node) => processes.pid(node) === undefined);
     await allEnded(
       down.map(async (node) => {
-        excuses.get(node)?.[Symbol.dispose]();
+        allowances.get(node)?.[Symbol.dispose]();
         await processes.start(node);
       }),
     );
   }
 
   /** Probes each disk with synced writes from inside the node's cgroup, so throttling applies. */
-  async #look(
+  async #probe(
     nodes: readonly NodeId[],
     { isHealed, limitMs }: { readonly isHealed: boolean; readonly limitMs: number },
-  ): Promise<readonly WriteLook[]> {
-    const words = Array.from(
-      { length: WRITES },
+  ): Promise<readonly WriteObservation[]> {
+    const args = Array.from(
+      { length: WRITES_PER_PROBE },
       (_, i) => `-c 'pwrite -q ${i * 4096} 4096' -c fsync`,
     );
     const begin = nodes.map((node) => {
@@ -230,39 +235,47 @@ else echo "${device} ${writesPerSecond ?? 0}" >"$group/blkio.throttle.write_iops
       return `mounted ${node}
 rm -f /tmp/look-${node}
 sh -c 'group=$1; [ -z "$group" ] || echo $$ >"$group/cgroup.procs"
-  read begun rest </proc/uptime
-  said=$(/usr/sbin/xfs_io -f ${words.join(' ').replaceAll("'", '"')} "$2" 2>&1)
+  read started rest </proc/uptime
+  output=$(/usr/sbin/xfs_io -f ${args.join(' ').replaceAll("'", '"')} "$2" 2>&1)
   read ended rest </proc/uptime
-  echo "$begun $ended" $said >/tmp/look.$3 && mv /tmp/look.$3 /tmp/look-$3
-' look "$(group ${id})" /mnt/${node}/${APART}/look ${node} </dev/null >/dev/null 2>&1 &`;
+  echo "$started $ended" $output >/tmp/look.$3 && mv /tmp/look.$3 /tmp/look-$3
+' look "$(group ${id})" /mnt/${node}/${PROBE_DIRECTORY}/look ${node} </dev/null >/dev/null 2>&1 &`;
     });
-    await this.#keeper.run(`${GROUPS}\n${begin.join('\n')}`);
+    await this.#manager.run(`${FIND_CGROUP_SCRIPT}\n${begin.join('\n')}`);
     const deadline = performance.now() + limitMs;
-    const looks = new Map<NodeId, WriteLook>();
-    while (looks.size < nodes.length && performance.now() < deadline) {
-      for (const node of nodes.filter((one) => !looks.has(one))) {
-        const said = await this.#keeper.run(`cat /tmp/look-${node} 2>/dev/null || true`);
-        const match = /^([\d.]+) ([\d.]+) ?(.*)\n/.exec(said);
+    const observations = new Map<NodeId, WriteObservation>();
+    while (observations.size < nodes.length && performance.now() < deadline) {
+      for (const node of nodes.filter((one) => !observations.has(one))) {
+        const output = await this.#manager.run(`cat /tmp/look-${node} 2>/dev/null || true`);
+        const match = /^([\d.]+) ([\d.]+) ?(.*)\n/.exec(output);
         if (match === null) continue;
         const tookNs = Math.round((Number(match[2]) - Number(match[1])) * SECOND);
-        looks.set(node, { type: 'write', node, isHealed, error: errorIn(match[3] ?? ''), tookNs });
+        observations.set(node, {
+          type: 'write',
+          node,
+          isHealed,
+          error: parseErrno(match[3] ?? ''),
+          tookNs,
+        });
       }
-      await sleep(LOOK_STEP_MS);
+      await sleep(PROBE_INTERVAL_MS);
     }
     if (isHealed) {
-      const clean = nodes.map((node) => `rm -f /mnt/${node}/${APART}/look\nunmounted ${node}`);
-      await this.#keeper.run(clean.join('\n'));
+      const clean = nodes.map(
+        (node) => `rm -f /mnt/${node}/${PROBE_DIRECTORY}/look\nunmounted ${node}`,
+      );
+      await this.#manager.run(clean.join('\n'));
     }
     const tookNs = limitMs * MILLISECOND;
     return nodes.map((node) => {
-      return looks.get(node) ?? { type: 'write', node, isHealed, error: null, tookNs };
+      return observations.get(node) ?? { type: 'write', node, isHealed, error: null, tookNs };
     });
   }
 
   /** Reports which of the two marker files survived the power failure. */
-  async #afterwards(node: NodeId): Promise<DiskLook> {
-    const found = await this.#keeper.run(`mounted ${node}
-cd /mnt/${node}/${APART}
+  async #checkMarkerFiles(node: NodeId): Promise<DiskLook> {
+    const found = await this.#manager.run(`mounted ${node}
+cd /mnt/${node}/${PROBE_DIRECTORY}
 for file in synced unsynced; do [ ! -s $file ] || echo "has $file"; done
 rm -f synced unsynced
 cd /
@@ -285,48 +298,53 @@ const ERRORS: readonly (readonly [text: string, code: string])[] = [
 ];
 
 /** Converts an error message to its errno name. Returns null for an empty message. */
-function errorIn(text: string): string | null {
+function parseErrno(text: string): string | null {
   if (text === '') return null;
-  return ERRORS.find(([words]) => text.includes(words))?.[1] ?? text;
+  return ERRORS.find(([args]) => text.includes(args))?.[1] ?? text;
 }
 
 /** Gives access to the files of stopped nodes, on disks that a `DiskManager` created. */
-function filesOn(keeper: DiskKeeper): FileControl {
+function createFileControl(manager: DiskKeeper): FileControl {
   return {
     async open(node) {
       // The mount of a node that has just exited may still exist.
-      await keeper.run(`released ${node}\nmounted ${node}`);
-      return filesOf(keeper, node);
+      await manager.run(`released ${node}\nmounted ${node}`);
+      return openNodeFiles(manager, node);
     },
   };
 }
 
-function filesOf(keeper: DiskKeeper, node: NodeId): NodeFiles {
-  const place = (path: string): string => quoted(`/mnt/${node}/${path}`);
-  const away = (path: string): string => quoted(`/away/${node}/${path.replaceAll('/', '%')}`);
+function openNodeFiles(manager: DiskKeeper, node: NodeId): NodeFiles {
+  const mountedPath = (path: string): string => shellQuote(`/mnt/${node}/${path}`);
+  const stashedPath = (path: string): string =>
+    shellQuote(`/away/${node}/${path.replaceAll('/', '%')}`);
   return {
     async list() {
-      const found = await keeper.run(`cd /mnt/${node}\nfind . -type f -exec stat -c '%s %n' {} +`);
+      const found = await manager.run(`cd /mnt/${node}\nfind . -type f -exec stat -c '%s %n' {} +`);
       return [...found.matchAll(/^(\d+) \.\/(.+)$/gm)].map(([, bytes, path = '']) => {
         return { path, bytes: Number(bytes) };
       });
     },
     async read(path, at, length) {
       const part = `iflag=skip_bytes,count_bytes skip=${at} count=${length}`;
-      const text = await keeper.run(`dd if=${place(path)} bs=65536 ${part} 2>/dev/null | base64`);
+      const text = await manager.run(
+        `dd if=${mountedPath(path)} bs=65536 ${part} 2>/dev/null | base64`,
+      );
       return Buffer.from(text, 'base64');
     },
     async write(path, at, bytes) {
       const octal = [...bytes].map((byte) => `\\${byte.toString(8).padStart(3, '0')}`).join('');
       const part = `conv=notrunc,fsync oflag=seek_bytes seek=${at}`;
-      await keeper.run(`printf '${octal}' | dd of=${place(path)} ${part} 2>/dev/null`);
+      await manager.run(`printf '${octal}' | dd of=${mountedPath(path)} ${part} 2>/dev/null`);
     },
-    takeAway: async (path) => void (await keeper.run(`mv ${place(path)} ${away(path)}`)),
-    putBack: async (path) => void (await keeper.run(`mv ${away(path)} ${place(path)}`)),
-    [Symbol.asyncDispose]: async () => void (await keeper.run(`released ${node}`)),
+    takeAway: async (path) =>
+      void (await manager.run(`mv ${mountedPath(path)} ${stashedPath(path)}`)),
+    putBack: async (path) =>
+      void (await manager.run(`mv ${stashedPath(path)} ${mountedPath(path)}`)),
+    [Symbol.asyncDispose]: async () => void (await manager.run(`released ${node}`)),
   };
 }
 
-function quoted(text: string): string {
+function shellQuote(text: string): string {
   return `'${text.replaceAll("'", `'\\''`)}'`;
 }

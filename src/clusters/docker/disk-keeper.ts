@@ -84,16 +84,20 @@ export class DiskKeeper {
    *
    * @throws UserError (`infrastructure`, GONG-E250) when the engine cannot provide loop devices
    */
-  static async open(site: PodSite): Promise<DiskKeeper> {
-    const { engine, nodes, labels } = site;
+  static async open(context: PodSite): Promise<DiskKeeper> {
+    const { engine, nodes, labels } = context;
     const { docker } = engine;
-    const container = await docker.createContainer(keeperOptions(site, await site.image('tools')));
+    const container = await docker.createContainer(
+      managerContainerOptions(context, await context.image('tools')),
+    );
     const shell = await HolderShell.attach(docker, container);
     try {
       await container.start();
       // Loop devices are visible on the whole host, so the backing file's path names the cluster.
-      await shell.run(`mkdir -p /memory/${site.name}\nln -s /memory/${site.name} /disks${PRELUDE}`);
-      for (const node of nodes) await shell.run(strictly(`make ${node}`), SCRIPT_LIMIT_MS);
+      await shell.run(
+        `mkdir -p /memory/${context.name}\nln -s /memory/${context.name} /disks${PRELUDE}`,
+      );
+      for (const node of nodes) await shell.run(withErrexit(`make ${node}`), SCRIPT_LIMIT_MS);
       const found = await shell.run('cd /disks && grep -H . *.device');
       const devices = new Map(
         nodes.map((node) => {
@@ -104,7 +108,7 @@ export class DiskKeeper {
       await Promise.all(
         [...devices].map(([node, device]) =>
           docker.createVolume({
-            Name: site.volumeOf(node),
+            Name: context.volumeOf(node),
             Driver: 'local',
             // Delay journal commits, so that a power failure loses unsynced data.
             DriverOpts: { type: 'ext4', device, o: 'commit=600' },
@@ -135,29 +139,32 @@ export class DiskKeeper {
 
   /** Runs a script with `set -e`. The script may call the functions in `PRELUDE`. */
   run(script: string): Promise<string> {
-    return this.#shell.run(strictly(script), SCRIPT_LIMIT_MS);
+    return this.#shell.run(withErrexit(script), SCRIPT_LIMIT_MS);
   }
 }
 
 /** Uses a subshell, so that a failure does not end the container's shell. */
-function strictly(script: string): string {
+function withErrexit(script: string): string {
   return `( set -e\n${script}\n)`;
 }
 
 /** The host's cgroup namespace exposes the nodes' cgroups. Dockerode's types lack this option. */
-const IN_GROUPS_OF_ALL = { CgroupnsMode: 'host' };
+const HOST_CGROUP_NAMESPACE = { CgroupnsMode: 'host' };
 
-function keeperOptions(site: PodSite, image: string): Dockerode.ContainerCreateOptions {
+function managerContainerOptions(
+  context: PodSite,
+  image: string,
+): Dockerode.ContainerCreateOptions {
   return {
-    name: `${site.name}-disks`,
+    name: `${context.name}-disks`,
     Image: image,
     Entrypoint: [],
     Cmd: ['/bin/sh'],
-    Labels: site.labels,
+    Labels: context.labels,
     ...OPEN_STDIN,
     HostConfig: {
       NetworkMode: 'none',
-      Tmpfs: { '/memory': `size=${site.nodes.length * DISK_BYTES}` },
+      Tmpfs: { '/memory': `size=${context.nodes.length * DISK_BYTES}` },
       CapDrop: ['ALL'],
       // Needed to mount, to create devices, and to access files that a node owns.
       CapAdd: ['SYS_ADMIN', 'MKNOD', 'DAC_OVERRIDE'],
@@ -165,7 +172,7 @@ function keeperOptions(site: PodSite, image: string): Dockerode.ContainerCreateO
       DeviceCgroupRules: ['b 7:* rwm', 'c 10:237 rwm'],
       // Docker's default AppArmor profile forbids mounting.
       SecurityOpt: ['apparmor=unconfined'],
-      ...IN_GROUPS_OF_ALL,
+      ...HOST_CGROUP_NAMESPACE,
     },
   };
 }

@@ -27,16 +27,16 @@ const clusterId = `gong-disks-${process.pid}`;
 const WRITE = `
 const fs = require('node:fs');
 const [file, count] = process.argv.slice(1);
-const begunMs = performance.now();
-let said = 'ok';
+const startedMs = performance.now();
+let result = 'ok';
 try {
   const fd = fs.openSync(file, 'a');
   for (let i = 0; i < Number(count); i++) {
     fs.writeSync(fd, Buffer.alloc(8192, 1));
     fs.fsyncSync(fd);
   }
-} catch (error) { said = error.code; }
-console.log(said, performance.now() - begunMs);
+} catch (error) { result = error.code; }
+console.log(result, performance.now() - startedMs);
 `;
 
 async function inContainer(node: NodeId, ...command: string[]): Promise<string> {
@@ -139,12 +139,12 @@ describe.runIf(hasEngine)('disk faults in containers', () => {
     for (const node of nodes) {
       expect((await write(node, '/data/synced')).result).toBe('ok');
     }
-    const dark = await disks.failPower(nodes);
+    const powerFailure = await disks.failPower(nodes);
     expect(nodes.map((node) => processes.pid(node))).toEqual([undefined, undefined]);
-    await dark[Symbol.asyncDispose]();
+    await powerFailure[Symbol.asyncDispose]();
     // An unsynced file from this test might survive, because any fsync can flush it.
     const lost = { type: 'power-failure', hasSynced: true, hasUnsynced: false };
-    expect(dark.looks).toEqual(nodes.map((node) => ({ ...lost, node })));
+    expect(powerFailure.looks).toEqual(nodes.map((node) => ({ ...lost, node })));
     for (const node of nodes) {
       expect(await inContainer(node, 'find', '/data', '-size', '+0')).toContain('/data/synced\n');
     }

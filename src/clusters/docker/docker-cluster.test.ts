@@ -67,8 +67,8 @@ describe.skipIf(!hasEngine)('a cluster in containers', () => {
     expect(ports.map(({ IP }) => IP)).toEqual(['127.0.0.1']);
     const port = defined(ports[0], 'a port is published').PublicPort;
     expect(port).toBeLessThan(32_768);
-    const answer = await fetch(`http://127.0.0.1:${port}/status`);
-    expect(await answer.json()).toMatchObject({ node: 'n1' });
+    const response = await fetch(`http://127.0.0.1:${port}/status`);
+    expect(await response.json()).toMatchObject({ node: 'n1' });
   });
 
   test('a killed node refuses connections and restarts as a new process with its data', async () => {
@@ -92,12 +92,12 @@ describe.skipIf(!hasEngine)('a cluster in containers', () => {
     const { starts } = await status(cluster, n1);
     await processes.pause(n1);
     await processes.pause(n1);
-    let hasAnswered = false;
-    const answer = ask(cluster, n1, { limitMs: 60_000 }).finally(() => (hasAnswered = true));
+    let hasResponded = false;
+    const response = ask(cluster, n1, { limitMs: 60_000 }).finally(() => (hasResponded = true));
     for (let i = 0; i < 20; i++) await status(cluster, n2);
-    expect(hasAnswered).toBe(false);
+    expect(hasResponded).toBe(false);
     await processes.resume(n1);
-    expect(await answer).toMatchObject({ node: 'n1', starts });
+    expect(await response).toMatchObject({ node: 'n1', starts });
     await processes.resume(n1);
     // The operations run in call order, although they are not awaited individually.
     await Promise.all([

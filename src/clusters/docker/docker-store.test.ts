@@ -33,8 +33,8 @@ describe.skipIf(!hasEngine)('the reference store in containers', () => {
       // A long election timeout keeps the leader stable on a busy machine.
       settings: { 'raft.electionTimeout': '3000..4000ms' },
     });
-    const parts = { target, clock: systemClock(), signal: new AbortController().signal };
-    cluster = withRestarts(withSteering(plain, parts), parts);
+    const options = { target, clock: systemClock(), signal: new AbortController().signal };
+    cluster = withRestarts(withSteering(plain, options), options);
     await leader();
   });
   afterAll(() => cluster[Symbol.asyncDispose]());
@@ -68,7 +68,7 @@ describe.skipIf(!hasEngine)('the reference store in containers', () => {
 
   test('a transfer fault makes each chosen node the leader in turn', async () => {
     for (const to of [n2, n3]) {
-      await using _asked = await inject('transfer', 'one', { to: [to] });
+      await using _transfer = await inject('transfer', 'one', { to: [to] });
       await until(async () => expect(await leader()).toBe(to));
     }
   });

@@ -12,7 +12,7 @@ const directory = mkdtempSync(path.join(tmpdir(), 'gong-engine-'));
 afterAll(() => rmSync(directory, { recursive: true }));
 
 /** Runs `before` and `connectEngine` in a child process, and returns the error that it throws. */
-async function failureIn(
+async function connectInChildProcess(
   env: NodeJS.ProcessEnv,
   uid?: number,
   before = '',
@@ -34,7 +34,7 @@ async function failureIn(
 const absent = `unix://${directory}/absent.sock`;
 
 test('a stopped Docker engine causes an infrastructure error that explains how to start it', async () => {
-  const error = await failureIn({ PATH: process.env['PATH'], DOCKER_HOST: absent });
+  const error = await connectInChildProcess({ PATH: process.env['PATH'], DOCKER_HOST: absent });
   expect(error).toMatchObject({ kind: 'infrastructure', code: 'GONG-E201' });
   expect(error['what']).toContain(`${directory}/absent.sock`);
   expect(error['fix']).toMatch(/start/);
@@ -48,7 +48,7 @@ test.runIf(process.getuid?.() === 0)(
     chmodSync(directory, 0o755);
     chmodSync(socket, 0o600);
     try {
-      const error = await failureIn({ DOCKER_HOST: `unix://${socket}` }, 65_534);
+      const error = await connectInChildProcess({ DOCKER_HOST: `unix://${socket}` }, 65_534);
       expect(error).toMatchObject({ kind: 'infrastructure', code: 'GONG-E202' });
       expect(error['fix']).toContain('usermod');
     } finally {
@@ -62,7 +62,7 @@ test('a server that is not Docker on the Docker socket causes GONG-E203', async 
   const server = createServer((_request, response) => response.writeHead(404).end());
   server.listen(socket);
   try {
-    const error = await failureIn({ DOCKER_HOST: `unix://${socket}` });
+    const error = await connectInChildProcess({ DOCKER_HOST: `unix://${socket}` });
     expect(error).toMatchObject({ kind: 'infrastructure', code: 'GONG-E203' });
   } finally {
     server.close();
@@ -73,7 +73,7 @@ test('connecting to a Docker socket that never responds times out', async () => 
   const socket = path.join(directory, 'silent.sock');
   const server = createServer(() => {}).listen(socket);
   try {
-    const error = await failureIn({ DOCKER_HOST: `unix://${socket}` });
+    const error = await connectInChildProcess({ DOCKER_HOST: `unix://${socket}` });
     expect(error).toMatchObject({ kind: 'infrastructure', code: 'GONG-E203' });
     expect(error['why']).toContain('no response');
   } finally {
@@ -88,7 +88,7 @@ test('a Docker engine with an outdated API version causes GONG-E270', async () =
     response.writeHead(200, { 'Api-Version': '1.9' }).end('OK'),
   ).listen(socket);
   try {
-    const error = await failureIn({ DOCKER_HOST: `unix://${socket}` });
+    const error = await connectInChildProcess({ DOCKER_HOST: `unix://${socket}` });
     expect(error).toMatchObject({ kind: 'infrastructure', code: 'GONG-E270' });
     expect(error['why']).toContain(`1.9 at ${socket}`);
   } finally {
@@ -104,13 +104,17 @@ test('a missing Docker client library causes an error that explains how to insta
     registerHooks({
       resolve: (name, context, next) => next(name === 'testcontainers' ? 'not-there' : name, context),
     });`;
-  const error = await failureIn({ DOCKER_HOST: `unix://${path}` }, undefined, withoutClient);
+  const error = await connectInChildProcess(
+    { DOCKER_HOST: `unix://${path}` },
+    undefined,
+    withoutClient,
+  );
   expect(error).toMatchObject({ kind: 'usage', code: 'GONG-E209' });
   expect(error['fix']).toContain('npm ci');
 });
 
 test('an unsupported DOCKER_HOST is a usage error', async () => {
-  const error = await failureIn({ DOCKER_HOST: 'ssh://somewhere' });
+  const error = await connectInChildProcess({ DOCKER_HOST: 'ssh://somewhere' });
   expect(error).toMatchObject({ kind: 'usage', code: 'GONG-E204' });
 });
 

@@ -26,11 +26,11 @@ export interface Engine {
 }
 
 /** Timeout for an engine that responded to a ping. It allows for twenty processes per core. */
-const ANSWER_MS_MAX = 30_000;
+const RESPONSE_MS_MAX = 30_000;
 /** The newest API version that Gong supports (Docker 29). Pinning it avoids later changes. */
-const API_KNOWN = '1.52';
+const API_VERSION_MAX = '1.52';
 /** The socket's path on the Docker host. All vendors use it inside their virtual machines too. */
-const USUAL_SOCKET = '/var/run/docker.sock';
+const DEFAULT_SOCKET = '/var/run/docker.sock';
 
 /**
  * Checks that a usable engine exists, without loading the Docker client, which takes a second.
@@ -54,54 +54,54 @@ export async function connectEngine(): Promise<Engine> {
     throw cause.code === 'ERR_MODULE_NOT_FOUND' ? noClient(cause) : cause;
   });
   try {
-    return await withTimeLimit(open(testcontainers, found), ANSWER_MS_MAX, 'no response');
+    return await withTimeLimit(openEngine(testcontainers, found), RESPONSE_MS_MAX, 'no response');
   } catch (cause) {
     throw noAnswer([found], errorMessage(cause), cause);
   }
 }
 
-type Found = Try & { readonly apiVersion: string };
+type SuccessfulPing = Try & { readonly apiVersion: string };
 
-function isFound(one: Try): one is Found {
+function isSuccessfulPing(one: Try): one is SuccessfulPing {
   return one.apiVersion !== undefined;
 }
 
-async function findEngine(): Promise<Found> {
-  const tries: Try[] = [];
+async function findEngine(): Promise<SuccessfulPing> {
+  const pings: Try[] = [];
   // Ping sequentially, so that no other engine is contacted once the preferred one responds.
-  for (const place of await placesOf(process.env)) {
-    const one = await ping(place);
-    if (isFound(one) && !isTooOld(one.apiVersion)) return one;
-    tries.push(one);
+  for (const location of await placesOf(process.env)) {
+    const one = await ping(location);
+    if (isSuccessfulPing(one) && !isTooOld(one.apiVersion)) return one;
+    pings.push(one);
   }
-  const answered = tries.filter(isFound);
-  throw answered.length === 0 ? noEngine(tries, process.env) : tooOld(answered);
+  const responded = pings.filter(isSuccessfulPing);
+  throw responded.length === 0 ? noEngine(pings, process.env) : tooOld(responded);
 }
 
-async function open(
+async function openEngine(
   testcontainers: typeof import('testcontainers'),
-  { place, apiVersion: newest }: Found,
+  { location, apiVersion: newest }: SuccessfulPing,
 ): Promise<Engine> {
-  const Client = await clientOf(testcontainers, place);
+  const Client = await loadDockerode(testcontainers, location);
   const connect = (apiVersion: string): Dockerode =>
     // Dockerode would take omitted options from the environment.
     new Client({
       host: undefined,
       socketPath: undefined,
-      ...connectionTo(place),
+      ...connectionTo(location),
       version: `v${apiVersion}`,
     });
   const about = await connect(newest).version();
   const { Version: version, ApiVersion: apiVersion, Arch: architecture } = about;
   const reached =
-    process.env['TESTCONTAINERS_HOST_OVERRIDE'] ?? ('host' in place ? place.host : LOOPBACK);
+    process.env['TESTCONTAINERS_HOST_OVERRIDE'] ?? ('host' in location ? location.host : LOOPBACK);
   const docker = connect(versionFor({ newest, oldest: about.MinAPIVersion }));
   const inside = await findOwnContainer(docker);
   return {
     docker,
-    address: addressOf(place),
+    address: addressOf(location),
     host: (await isThisMachine(reached)) ? LOOPBACK : reached,
-    socketPath: socketOf(place, about, inside),
+    socketPath: resolveSocketPath(location, about, inside),
     version,
     apiVersion,
     architecture,
@@ -116,26 +116,26 @@ async function open(
  * @param oldest - the engine's minimum API version, which older engines do not report
  */
 export function versionFor({ newest, oldest }: { newest: string; oldest?: string }): string {
-  const known = isOlder(newest, API_KNOWN) ? newest : API_KNOWN;
+  const known = isOlder(newest, API_VERSION_MAX) ? newest : API_VERSION_MAX;
   return oldest !== undefined && isOlder(known, oldest) ? oldest : known;
 }
 
 /** Returns the socket path that containers can mount to reach the engine. */
-function socketOf(
-  place: Place,
+function resolveSocketPath(
+  location: Place,
   { Platform }: Dockerode.DockerVersion,
   inside: OwnContainer | undefined,
 ): string {
   const override = process.env['TESTCONTAINERS_DOCKER_SOCKET_OVERRIDE'];
   if (override !== undefined) return override;
-  if (!('path' in place)) return USUAL_SOCKET;
+  if (!('path' in location)) return DEFAULT_SOCKET;
   // Older engines omit `Platform`, although the types require it.
   const { Name: platform = '' } = (Platform as Partial<typeof Platform> | undefined) ?? {};
   const isInVirtualMachine =
     process.platform !== 'linux' ||
     platform.startsWith('Docker Desktop') ||
-    /\/\.(?:colima|rd|docker\/desktop)\//.test(place.path);
-  return isInVirtualMachine ? USUAL_SOCKET : (inside?.sourceOf(place.path) ?? place.path);
+    /\/\.(?:colima|rd|docker\/desktop)\//.test(location.path);
+  return isInVirtualMachine ? DEFAULT_SOCKET : (inside?.sourceOf(location.path) ?? location.path);
 }
 
 let client: typeof Dockerode | undefined;
@@ -144,21 +144,21 @@ let client: typeof Dockerode | undefined;
  * Returns the Dockerode class that testcontainers bundles. The environment temporarily names our
  * engine, because testcontainers would otherwise search for one by its own rules.
  */
-async function clientOf(
+async function loadDockerode(
   { getContainerRuntimeClient }: typeof import('testcontainers'),
-  place: Place,
+  location: Place,
 ): Promise<typeof Dockerode> {
   if (client !== undefined) return client;
-  const told: NodeJS.ProcessEnv = {
-    DOCKER_HOST: 'path' in place ? `unix://${place.path}` : `tcp://${addressOf(place)}`,
+  const overrides: NodeJS.ProcessEnv = {
+    DOCKER_HOST: 'path' in location ? `unix://${location.path}` : `tcp://${addressOf(location)}`,
     // If /.dockerenv exists, testcontainers would search for a gateway and might pull an image.
     TESTCONTAINERS_HOST_OVERRIDE: LOOPBACK,
-    ...('certificates' in place
-      ? { DOCKER_TLS_VERIFY: '1', DOCKER_CERT_PATH: place.certificates }
+    ...('certificates' in location
+      ? { DOCKER_TLS_VERIFY: '1', DOCKER_CERT_PATH: location.certificates }
       : {}),
   };
-  const before = Object.keys(told).map((name) => [name, process.env[name]] as const);
-  Object.assign(process.env, told);
+  const before = Object.keys(overrides).map((name) => [name, process.env[name]] as const);
+  Object.assign(process.env, overrides);
   try {
     const { container } = await getContainerRuntimeClient();
     client = container.dockerode.constructor as typeof Dockerode;

@@ -3,7 +3,7 @@ import type Dockerode from 'dockerode';
 import { withTimeLimit } from '../local/time-limit.ts';
 
 /** Most scripts take milliseconds, but can be a thousand times slower on a busy machine. */
-const ANSWER_LIMIT_MS = 60_000;
+const RESPONSE_LIMIT_MS = 60_000;
 
 /** Stdin closes when the harness detaches, which ends a process that reads it. */
 export const OPEN_STDIN = {
@@ -33,7 +33,7 @@ export class HolderShell {
   #output = '';
   #ended: Error | undefined;
   /** The most recently queued script. Scripts run one at a time. */
-  #turn: Promise<unknown> = Promise.resolve();
+  #queueTail: Promise<unknown> = Promise.resolve();
   #onOutput: () => void = () => {};
   #count = 0;
 
@@ -66,9 +66,9 @@ export class HolderShell {
    * @param limitMs - the timeout, excluding time in the queue
    * @throws when the exit code is not 0
    */
-  run(script: string, limitMs: number = ANSWER_LIMIT_MS): Promise<string> {
-    const turn = this.#turn.then(() => this.#run(script, limitMs));
-    this.#turn = turn.catch(() => {});
+  run(script: string, limitMs: number = RESPONSE_LIMIT_MS): Promise<string> {
+    const turn = this.#queueTail.then(() => this.#run(script, limitMs));
+    this.#queueTail = turn.catch(() => {});
     return turn;
   }
 
@@ -76,16 +76,16 @@ export class HolderShell {
     // A random marker ends each response, so script output cannot be mistaken for the end.
     const mark = `gong-${++this.#count}-${Math.random().toString(36).slice(2)}`;
     const done = new RegExp(`^([^]*)${mark} (\\d+)\\n`);
-    const answer = Promise.withResolvers<RegExpExecArray>();
+    const response = Promise.withResolvers<RegExpExecArray>();
     this.#onOutput = () => {
       const match = done.exec(this.#output);
-      if (match !== null) answer.resolve(match);
-      else if (this.#ended !== undefined) answer.reject(this.#ended);
+      if (match !== null) response.resolve(match);
+      else if (this.#ended !== undefined) response.reject(this.#ended);
     };
     this.#stream.write(`{\n${script}\n} 2>&1 </dev/null\necho "${mark} $?"\n`);
     this.#onOutput();
     const what = "the pod's shell did not respond";
-    const [all, output = '', code] = await withTimeLimit(answer.promise, limitMs, what);
+    const [all, output = '', code] = await withTimeLimit(response.promise, limitMs, what);
     this.#output = this.#output.slice(all.length);
     if (code === '0') return output;
     throw new Error(`${output.trim().slice(0, 400) || 'no output'} (exit ${code})`);

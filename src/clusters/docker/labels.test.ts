@@ -32,7 +32,7 @@ test.runIf(process.platform === 'linux')(
 );
 
 test("the owner's state is unknown for labels from another machine", () => {
-  expect(isOwnerAlive({ ...labelsOf('r1'), [LABEL.home]: 'elsewhere' })).toBeUndefined();
+  expect(isOwnerAlive({ ...labelsOf('r1'), [LABEL.pidNamespace]: 'elsewhere' })).toBeUndefined();
   expect(isOwnerAlive({})).toBeUndefined();
 });
 

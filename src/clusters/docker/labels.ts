@@ -6,7 +6,7 @@ import { identify, isAlive } from '../local/proc.ts';
 /** The labels on every Docker resource that Gong creates, so that any process can clean them up. */
 export const LABEL = {
   /** The value is always `1`. */
-  ours: 'gong',
+  managed: 'gong',
   /** The id of the run that owns the resource. */
   run: 'gong.run',
   /** On a reaper container, the id of the run that the reaper cleans up. */
@@ -15,7 +15,7 @@ export const LABEL = {
   pid: 'gong.pid',
   pidStart: 'gong.pid-start',
   /** Identifies the machine, boot and PID namespace in which the pid is valid. */
-  home: 'gong.home',
+  pidNamespace: 'gong.home',
 } as const;
 
 /**
@@ -23,19 +23,19 @@ export const LABEL = {
  * the engine and use the same pid and seed.
  */
 export function runIdOf(seed: string, pid: number = process.pid): string {
-  const word = seed.replaceAll(/[^A-Za-z0-9]+/g, '-').slice(0, 32);
-  return `gong-${word}-${pid}-${homeOfPids().slice(0, 6)}`;
+  const slug = seed.replaceAll(/[^A-Za-z0-9]+/g, '-').slice(0, 32);
+  return `gong-${slug}-${pid}-${pidNamespaceId().slice(0, 6)}`;
 }
 
 /** Returns the labels for all Docker resources that this process creates for a run. */
 export function labelsOf(runId: string): Record<string, string> {
   const { pid, startTicks } = identify(process.pid);
   return {
-    [LABEL.ours]: '1',
+    [LABEL.managed]: '1',
     [LABEL.run]: runId,
     [LABEL.pid]: String(pid),
     [LABEL.pidStart]: startTicks ?? '',
-    [LABEL.home]: homeOfPids(),
+    [LABEL.pidNamespace]: pidNamespaceId(),
   };
 }
 
@@ -45,20 +45,20 @@ export function labelsOf(runId: string): Record<string, string> {
  */
 export function isOwnerAlive(labels: Readonly<Record<string, string>>): boolean | undefined {
   const pid = Number(labels[LABEL.pid]);
-  if (labels[LABEL.home] !== homeOfPids() || !Number.isSafeInteger(pid) || pid < 1)
+  if (labels[LABEL.pidNamespace] !== pidNamespaceId() || !Number.isSafeInteger(pid) || pid < 1)
     return undefined;
   const start = labels[LABEL.pidStart];
   return isAlive({ pid, startTicks: start === '' ? undefined : start });
 }
 
 /** Hashes the host name, boot id and PID namespace, which together make a pid unique. */
-function homeOfPids(): string {
-  const parts = [hostname()];
+function pidNamespaceId(): string {
+  const options = [hostname()];
   try {
-    parts.push(readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim());
-    parts.push(readlinkSync('/proc/self/ns/pid'));
+    options.push(readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim());
+    options.push(readlinkSync('/proc/self/ns/pid'));
   } catch {
     // Outside Linux, only the host name is available.
   }
-  return createHash('sha256').update(parts.join('\n')).digest('hex').slice(0, 16);
+  return createHash('sha256').update(options.join('\n')).digest('hex').slice(0, 16);
 }

@@ -74,11 +74,11 @@ export async function launchDockerCluster(options: DockerClusterOptions): Promis
   assert(options.nodes > 0, 'a cluster has at least one node');
   options.signal?.throwIfAborted();
   const engine = await connectEngine();
-  requireNear(engine);
+  requireLocalEngine(engine);
   // Prepare the images sequentially, so that shared packages are downloaded only once.
   const { signal, say: onProgress } = options;
   const images: Image[] = [];
-  for (const name of ['reaper', 'tools', imageOf(options)]) {
+  for (const name of ['reaper', 'tools', nodeImageName(options)]) {
     images.push(await ensureImage(engine, name, { onProgress, signal }));
     signal?.throwIfAborted();
   }
@@ -88,7 +88,7 @@ export async function launchDockerCluster(options: DockerClusterOptions): Promis
       return await launch(engine, options);
     } catch (error) {
       const isLostRace = options.basePort === undefined && isPortTaken(error);
-      if (!isLostRace || attempt === ATTEMPTS_MAX) throw explained(error);
+      if (!isLostRace || attempt === ATTEMPTS_MAX) throw wrapEngineError(error);
     }
   }
 }
@@ -107,7 +107,7 @@ async function launch(engine: Engine, options: DockerClusterOptions): Promise<Cl
   opening.defer(() => removeRun(engine, clusterId));
   const network = await createNetwork(engine, { name: clusterId, labels });
   if (engine.inside !== undefined) opening.use(await network.join(engine.inside.id));
-  const site: PodSite = {
+  const context: PodSite = {
     engine,
     nodes,
     name: clusterId,
@@ -118,7 +118,7 @@ async function launch(engine: Engine, options: DockerClusterOptions): Promise<Cl
   const features: OpenFeature[] = [];
   for (const feature of FEATURES) {
     if (!feature.capabilities.some((one) => uses.has(one))) continue;
-    features.push(opening.use(await feature.open(site)));
+    features.push(opening.use(await feature.open(context)));
   }
   signal?.throwIfAborted();
   const pods = new Pods(nodes);
@@ -127,7 +127,7 @@ async function launch(engine: Engine, options: DockerClusterOptions): Promise<Cl
     opening.defer(() => archiveData(pods, archiveDir).catch(() => {}));
   }
   opening.defer(() => pods.stopAll());
-  await createPods({ options, site, network, ports, pods, features });
+  await createPods({ options, context, network, ports, pods, features });
   signal?.throwIfAborted();
   const controls: Partial<Cluster>[] = [];
   for (const feature of features) controls.push(await feature.controls(pods));
@@ -148,28 +148,31 @@ async function launch(engine: Engine, options: DockerClusterOptions): Promise<Cl
   return Object.assign(cluster, ...controls);
 }
 
-interface Start {
+interface LaunchContext {
   readonly options: DockerClusterOptions;
-  readonly site: PodSite;
+  readonly context: PodSite;
   readonly network: PodNetwork;
   readonly ports: HostPorts;
   readonly pods: Pods;
   readonly features: readonly OpenFeature[];
 }
 
-async function createPods(start: Start): Promise<void> {
-  const { options, site, network, ports, pods, features } = start;
-  const { engine, labels, nodes } = site;
+async function createPods(start: LaunchContext): Promise<void> {
+  const { options, context, network, ports, pods, features } = start;
+  const { engine, labels, nodes } = context;
   // Build the commands first, so that an invalid setting fails before any container starts.
-  const specs = nodes.map((_, i) => specOf(start, i));
-  const [tools, image] = await Promise.all([site.image('tools'), site.image(imageOf(options))]);
+  const specs = nodes.map((_, i) => buildLaunchSpec(start, i));
+  const [tools, image] = await Promise.all([
+    context.image('tools'),
+    context.image(nodeImageName(options)),
+  ]);
   mkdirSync(options.logDir, { recursive: true });
   await allEnded(
     nodes.map(async (node, i) => {
       const pod = await createPod({
         engine,
         node,
-        name: `${site.name}-${node}`,
+        name: `${context.name}-${node}`,
         labels,
         network: network.name,
         address: network.addressOf(i),
@@ -179,7 +182,7 @@ async function createPods(start: Start): Promise<void> {
             ? ports.of(node)
             : undefined,
         images: { tools, node: image },
-        volume: site.volumeOf(node),
+        volume: context.volumeOf(node),
         shared: features.flatMap(({ shared = [] }) => shared),
         spec: defined(specs[i], 'each node has a launch spec'),
         switchesUser: options.container.switchesUser === true,
@@ -198,11 +201,14 @@ async function createPods(start: Start): Promise<void> {
   );
 }
 
-function imageOf({ container: { image }, settings }: DockerClusterOptions): string {
+function nodeImageName({ container: { image }, settings }: DockerClusterOptions): string {
   return typeof image === 'string' ? image : image(settings);
 }
 
-function specOf({ options, site: { nodes }, network }: Start, index: number): LaunchSpec {
+function buildLaunchSpec(
+  { options, context: { nodes }, network }: LaunchContext,
+  index: number,
+): LaunchSpec {
   const node = defined(nodes[index], 'the node index is in range');
   return options.container.launch({
     node,
@@ -220,7 +226,7 @@ function specOf({ options, site: { nodes }, network }: Start, index: number): La
 }
 
 /** Rejects a remote engine (GONG-E212), because ports are published only on its 127.0.0.1. */
-function requireNear({ host, inside }: Engine): void {
+function requireLocalEngine({ host, inside }: Engine): void {
   if (host === LOOPBACK || inside !== undefined) return;
   throw new UserError({
     kind: 'infrastructure',
@@ -237,7 +243,7 @@ function isPortTaken(error: unknown): boolean {
 }
 
 /** Wraps a Docker API error in a UserError with a code and a suggested fix. */
-function explained(error: unknown): unknown {
+function wrapEngineError(error: unknown): unknown {
   const cause = firstError(error);
   if (!(cause instanceof Error) || !('statusCode' in cause)) return error;
   return new UserError({

@@ -21,26 +21,26 @@ const ATTEMPT_MS = 250;
 
 const links = new LinkTable();
 
-function say(message: FromAgent): void {
+function send(message: FromAgent): void {
   process.stdout.write(`${JSON.stringify(message)}\n`);
 }
 
-async function answer({ id, request }: ToAgent): Promise<void> {
+async function handleRequest({ id, request }: ToAgent): Promise<void> {
   try {
     const result: AgentResult =
-      request.type === 'reach' ? await reach(request) : await links.answer(request);
-    say({ id, result });
+      request.type === 'reach' ? await findReachableHosts(request) : await links.answer(request);
+    send({ id, result });
   } catch (error) {
-    say({ id, failure: errorMessage(error) });
+    send({ id, failure: errorMessage(error) });
   }
 }
 
-async function reach({ hosts, limitMs }: ReachRequest): Promise<readonly string[]> {
+async function findReachableHosts({ hosts, limitMs }: ReachRequest): Promise<readonly string[]> {
   const deadline = performance.now() + limitMs;
   const reached = await Promise.all(
     hosts.map(async (host) => {
       for (let leftMs = limitMs; leftMs > 0; leftMs = deadline - performance.now()) {
-        if (await connects(host, Math.min(leftMs, ATTEMPT_MS))) return true;
+        if (await canConnect(host, Math.min(leftMs, ATTEMPT_MS))) return true;
       }
       return false;
     }),
@@ -48,7 +48,7 @@ async function reach({ hosts, limitMs }: ReachRequest): Promise<readonly string[
   return hosts.filter((_, i) => reached[i]);
 }
 
-function connects(host: string, limitMs: number): Promise<boolean> {
+function canConnect(host: string, limitMs: number): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ host, port: PROBE_PORT });
     const end = (isConnected: boolean): void => {
@@ -74,7 +74,7 @@ await once(probes, 'listening');
 const input = createInterface({ input: process.stdin });
 input.on('line', (line) => {
   // The sender is the same version of Gong, so its messages need no validation.
-  void answer(JSON.parse(line) as ToAgent);
+  void handleRequest(JSON.parse(line) as ToAgent);
 });
 input.on('close', () => process.exit(0));
-say({ id: 0, result: null });
+send({ id: 0, result: null });

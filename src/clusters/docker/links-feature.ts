@@ -10,11 +10,11 @@ import type { Pods } from './pods.ts';
 /** Network faults between pods. Without this feature, nodes connect to each other directly. */
 export const LINKS_FEATURE: PodFeature = {
   capabilities: ['links', 'loss', 'bandwidth'],
-  async open(site) {
+  async open(context) {
     const program = await agentProgram();
     return {
       async controls(pods) {
-        const agents = await startAgents(site, pods, program);
+        const agents = await startAgents(context, pods, program);
         const iptables = await findIptables(pods);
         return { links: (await PodLinks.open({ pods, agents, iptables })).control };
       },
@@ -25,18 +25,18 @@ export const LINKS_FEATURE: PodFeature = {
 };
 
 async function startAgents(
-  site: PodSite,
+  context: PodSite,
   pods: Pods,
   program: string,
 ): Promise<ReadonlyMap<NodeId, PodAgent>> {
   const started = pods.nodes.map(async (node): Promise<[NodeId, PodAgent]> => {
-    return [node, await PodAgent.start(site, pods.pod(node), program)];
+    return [node, await PodAgent.start(context, pods.pod(node), program)];
   });
   return new Map(await allEnded(started));
 }
 
 /** Trial rules that use every iptables feature that pods need from the kernel. */
-const TRIAL = [
+const TRIAL_RULES = [
   '*nat',
   '-A OUTPUT -p tcp --dport 1 -m owner ! --uid-owner 1 -j REDIRECT --to-ports 1',
   '-D OUTPUT -p tcp --dport 1 -m owner ! --uid-owner 1 -j REDIRECT --to-ports 1',
@@ -60,7 +60,7 @@ async function findIptables(pods: Pods): Promise<string> {
   const failures: string[] = [];
   for (const program of ['xtables-nft-multi', 'xtables-legacy-multi']) {
     try {
-      await shell.run(`${program} iptables-restore --noflush <<'RULES'\n${TRIAL}RULES`);
+      await shell.run(`${program} iptables-restore --noflush <<'RULES'\n${TRIAL_RULES}RULES`);
       return program;
     } catch (error) {
       failures.push(`${program}: ${errorMessage(error)}`);

@@ -20,7 +20,7 @@ test.each([
 });
 
 /** Creates a fake engine that reports the reaper's port as published on `hostIp`. */
-function madeUpEngine(hostIp: string, port: number) {
+function createFakeEngine(hostIp: string, port: number) {
   const created: Dockerode.ContainerCreateOptions[] = [];
   const isRemoved = Promise.withResolvers<true>();
   const docker = {
@@ -50,7 +50,7 @@ test.each(['127.0.0.1', 'localhost', '[::1]', '192.0.2.1'])(
     await once(reaper.listen(0, '127.0.0.1'), 'listening');
     try {
       const { port } = reaper.address() as AddressInfo;
-      const { created, engine } = madeUpEngine('127.0.0.1', port);
+      const { created, engine } = createFakeEngine('127.0.0.1', port);
       await using _reaper = await startReaper({ ...engine, host } as never, 'gong-test');
       expect(created).toMatchObject([
         { HostConfig: { PortBindings: { '8080/tcp': [{ HostIp: '127.0.0.1' }] } } },
@@ -64,7 +64,7 @@ test.each(['127.0.0.1', 'localhost', '[::1]', '192.0.2.1'])(
 test.each(['0.0.0.0', '', '::'])(
   'the reaper is removed and the launch fails if the engine publishes its port on %j',
   async (hostIp) => {
-    const { engine, isRemoved } = madeUpEngine(hostIp, 1);
+    const { engine, isRemoved } = createFakeEngine(hostIp, 1);
     await expect(startReaper(engine as never, 'gong-test')).rejects.toMatchObject({
       code: 'GONG-E207',
       why: expect.stringContaining('instead of 127.0.0.1') as string,

@@ -13,9 +13,9 @@ export interface PodNetwork {
   join(containerId: string): Promise<AsyncDisposable>;
 }
 
-const GUEST = 2;
+const GUEST_HOST_NUMBER = 2;
 /** Lower addresses are for the gateway and a guest container. Pod nN gets host number 10 + N. */
-const FIRST_POD = 11;
+const FIRST_POD_HOST_NUMBER = 11;
 /** The engine may reject subnets that look free from here, but not this many by chance. */
 const ATTEMPTS_MAX = 16;
 
@@ -28,7 +28,7 @@ export async function createNetwork(
   { docker }: Engine,
   { name, labels }: { readonly name: string; readonly labels: Record<string, string> },
 ): Promise<PodNetwork> {
-  const taken = [...(await routesOfHost()), ...(await subnetsOf(docker))];
+  const taken = [...(await routesOfHost()), ...(await listDockerSubnets(docker))];
   let lastError: unknown = new Error('all subnets of 198.18.0.0/15 are in use');
   for (const subnet of freeSubnets(taken, randomInt(2 ** 16)).slice(0, ATTEMPTS_MAX)) {
     try {
@@ -41,16 +41,16 @@ export async function createNetwork(
       });
       return {
         name,
-        addressOf: (pod) => addressIn(subnet, FIRST_POD + pod),
+        addressOf: (pod) => addressIn(subnet, FIRST_POD_HOST_NUMBER + pod),
         join: async (Container) => {
-          const IPAMConfig = { IPv4Address: addressIn(subnet, GUEST) };
+          const IPAMConfig = { IPv4Address: addressIn(subnet, GUEST_HOST_NUMBER) };
           await network.connect({ Container, EndpointConfig: { IPAMConfig } });
           return { [Symbol.asyncDispose]: () => network.disconnect({ Container, Force: true }) };
         },
       };
     } catch (error) {
       lastError = error;
-      if (!isTaken(error)) break;
+      if (!isSubnetConflict(error)) break;
     }
   }
   throw new UserError({
@@ -63,7 +63,7 @@ export async function createNetwork(
   });
 }
 
-async function subnetsOf(docker: Dockerode) {
+async function listDockerSubnets(docker: Dockerode) {
   const networks = await docker.listNetworks();
   return networks.flatMap(({ IPAM }) =>
     (IPAM?.Config ?? []).flatMap(({ Subnet }) => parseSubnet(Subnet ?? '') ?? []),
@@ -71,6 +71,6 @@ async function subnetsOf(docker: Dockerode) {
 }
 
 /** Returns whether the engine rejected a subnet because it is already in use. */
-function isTaken(error: unknown): boolean {
+function isSubnetConflict(error: unknown): boolean {
   return error instanceof Error && /overlap|conflicts with/i.test(error.message);
 }

@@ -17,8 +17,8 @@ export function isOlder(version: string, than: string): boolean {
   return version.localeCompare(than, 'en', { numeric: true }) < 0;
 }
 
-export function tooOld(tries: readonly Try[]): UserError {
-  const found = tries.map(({ place, apiVersion }) => `${apiVersion} at ${nameOf(place)}`);
+export function tooOld(pings: readonly Try[]): UserError {
+  const found = pings.map(({ location, apiVersion }) => `${apiVersion} at ${nameOf(location)}`);
   return new UserError({
     kind: 'infrastructure',
     code: 'GONG-E270',
@@ -28,12 +28,12 @@ export function tooOld(tries: readonly Try[]): UserError {
   });
 }
 
-export function noAnswer(tries: readonly Try[], why: string, cause?: unknown): UserError {
+export function noAnswer(pings: readonly Try[], why: string, cause?: unknown): UserError {
   return new UserError({
     kind: 'infrastructure',
     code: 'GONG-E203',
     what:
-      `the server at ${tries.map(({ place }) => nameOf(place)).join(', ')} does not respond as ` +
+      `the server at ${pings.map(({ location }) => nameOf(location)).join(', ')} does not respond as ` +
       'a Docker engine',
     why,
     fix: 'check that `docker version` shows a server; if not, wait for Docker to start or restart it',
@@ -54,39 +54,39 @@ export function noClient(cause: unknown): UserError {
 }
 
 /** Returns the error (GONG-E200 to GONG-E203) that explains why all pings failed. */
-export function noEngine(tries: readonly Try[], env: NodeJS.ProcessEnv): UserError {
-  const denied = tries.find(({ error }) => error === 'EACCES');
+export function noEngine(pings: readonly Try[], env: NodeJS.ProcessEnv): UserError {
+  const denied = pings.find(({ error }) => error === 'EACCES');
   if (denied !== undefined) {
     return new UserError({
       kind: 'infrastructure',
       code: 'GONG-E202',
-      what: `permission denied for the Docker engine at ${nameOf(denied.place)}`,
+      what: `permission denied for the Docker engine at ${nameOf(denied.location)}`,
       why: `user ${userInfo().username} cannot open the socket`,
       fix: 'sudo usermod -aG docker "$USER", then log in again; or use --cluster local',
     });
   }
-  const taken = tries.filter(({ isTaken }) => isTaken);
+  const taken = pings.filter(({ isTaken }) => isTaken);
   if (taken[0] !== undefined) return noAnswer(taken, taken[0].error ?? '');
   const named = env['DOCKER_HOST'] ?? '';
   if (named !== '') {
-    const [asked] = tries;
-    const where = asked === undefined ? '' : ` at ${addressOf(asked.place)}`;
+    const [tried] = pings;
+    const where = tried === undefined ? '' : ` at ${addressOf(tried.location)}`;
     return new UserError({
       kind: 'infrastructure',
       code: 'GONG-E201',
       what: `no Docker engine is running at ${named}`,
-      why: `DOCKER_HOST is set to this address, but there is no response${where} (${asked?.error ?? ''})`,
+      why: `DOCKER_HOST is set to this address, but there is no response${where} (${tried?.error ?? ''})`,
       fix: 'unset DOCKER_HOST, or start the engine there; or use --cluster local',
     });
   }
-  const asked = tries.map(({ place }) => nameOf(place)).join(', ');
+  const tried = pings.map(({ location }) => nameOf(location)).join(', ');
   const isLinux = process.platform === 'linux';
   if (isInstalled(env)) {
     return new UserError({
       kind: 'infrastructure',
       code: 'GONG-E201',
       what: 'no Docker engine is running',
-      why: `nothing is listening at ${asked}`,
+      why: `nothing is listening at ${tried}`,
       fix: isLinux
         ? 'sudo systemctl start docker (or sudo dockerd &); or use --cluster local'
         : 'start Docker Desktop or another engine (`colima start`); or use --cluster local',
@@ -96,7 +96,7 @@ export function noEngine(tries: readonly Try[], env: NodeJS.ProcessEnv): UserErr
     kind: 'infrastructure',
     code: 'GONG-E200',
     what: 'Docker is not installed',
-    why: `there is no ${isLinux ? 'dockerd' : 'docker'} in PATH, and nothing is listening at ${asked}`,
+    why: `there is no ${isLinux ? 'dockerd' : 'docker'} in PATH, and nothing is listening at ${tried}`,
     fix: isLinux
       ? 'sudo apt-get install docker.io (or see docs.docker.com/engine/install); or use --cluster local'
       : 'install Docker Desktop (docs.docker.com/desktop); or use --cluster local',

@@ -10,7 +10,7 @@ import { Pods } from './pods.ts';
 const n1 = nodeId('n1');
 
 /** Creates a node in a fake container whose exit the test controls. */
-function scene() {
+function setUpContainer() {
   const directory = mkdtempSync(join(tmpdir(), 'gong-container-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   let output = new PassThrough();
@@ -28,7 +28,7 @@ function scene() {
     kill: async ({ signal }: { readonly signal: string }) => {
       if (!isRunning) throw Object.assign(new Error('it does not run'), { statusCode: 409 });
       end(signal === 'SIGKILL' ? 137 : 0);
-      tell();
+      reportExit();
     },
   };
   const modem = {
@@ -41,41 +41,41 @@ function scene() {
     status = code;
   };
   /** Makes the fake engine report the exit. */
-  const tell = (): void => {
+  const reportExit = (): void => {
     output.end();
     exited.resolve({ StatusCode: status });
   };
-  const parts = { node: n1, logFile: join(directory, 'n1.log'), docker: { modem }, container };
+  const options = { node: n1, logFile: join(directory, 'n1.log'), docker: { modem }, container };
   const node = new NodeContainer({
-    ...parts,
+    ...options,
     onExit: (exit: NodeExit) => exits.push(exit),
   } as unknown as NodeContainerParts);
-  return { node, exits, writeLog: (text: string) => output.write(text), end, tell };
+  return { node, exits, writeLog: (text: string) => output.write(text), end, tell: reportExit };
 }
 
 test("an unexpected container exit is reported with the node's last log lines", async () => {
-  const { node, exits, writeLog, end, tell } = scene();
+  const { node, exits, writeLog, end, tell: reportExit } = setUpContainer();
   await node.start();
   writeLog('ready\npanic: no such page\n');
   end(2);
-  tell();
+  reportExit();
   await expect.poll(() => exits).toHaveLength(1);
   const lastLines = ['ready', 'panic: no such page'];
   expect(exits).toEqual([{ node: n1, code: 2, signal: null, isExpected: false, lastLines }]);
   await node.start();
   end(139);
-  tell();
+  reportExit();
   await expect.poll(() => exits).toHaveLength(2);
   expect(exits[1]).toMatchObject({ signal: 'SIGSEGV', lastLines: [] });
 });
 
 test('a container exit just before a stop request is a crash, but an exit after it is not', async () => {
-  const { node, exits, end, tell } = scene();
+  const { node, exits, end, tell: reportExit } = setUpContainer();
   await node.start();
   end(3);
   const stopped = node.stop(30_000);
   // The engine reports the exit late.
-  setImmediate(tell);
+  setImmediate(reportExit);
   await stopped;
   expect(exits).toMatchObject([{ code: 3, isExpected: false }]);
   await node.start();
@@ -85,11 +85,11 @@ test('a container exit just before a stop request is a crash, but an exit after 
 
 test('a crash during cluster shutdown is reported, but a removed container is not', async () => {
   const pods = new Pods([n1]);
-  const told: unknown[] = [];
-  pods.onUnexpectedExit((exit) => told.push(exit));
+  const reported: unknown[] = [];
+  pods.onUnexpectedExit((exit) => reported.push(exit));
   await pods.stopAll();
   const exit = { node: n1, signal: null, isExpected: false, lastLines: [] };
   pods.hasExited({ ...exit, code: null });
   pods.hasExited({ ...exit, code: 3 });
-  expect(told).toEqual([{ node: n1, code: 3, signal: null, lastLines: [] }]);
+  expect(reported).toEqual([{ node: n1, code: 3, signal: null, lastLines: [] }]);
 });

@@ -24,12 +24,12 @@ export interface NodeExit {
 }
 
 /** One incarnation of the node's process, from start to exit. */
-interface Life {
+interface Incarnation {
   readonly pid: number;
   /** Resolves on exit, to true if the process is known to have exited without SIGKILL. */
-  readonly gone: Promise<boolean>;
+  readonly exit: Promise<boolean>;
   /** The requested termination. After `kill` only SIGKILL is expected; after `stop`, any exit. */
-  asked: 'nothing' | 'kill' | 'stop';
+  requested: 'nothing' | 'kill' | 'stop';
   isPaused: boolean;
 }
 
@@ -48,38 +48,45 @@ export interface NodeContainerParts {
  * stdin exits when the harness dies. The caller must serialize calls.
  */
 export class NodeContainer {
-  readonly #parts: NodeContainerParts;
-  #life: Life | undefined;
+  readonly #options: NodeContainerParts;
+  #incarnation: Incarnation | undefined;
 
-  constructor(parts: NodeContainerParts) {
-    this.#parts = parts;
+  constructor(options: NodeContainerParts) {
+    this.#options = options;
   }
 
   /** The pid on the Docker host, which differs from the pid inside the container. */
   get pid(): number | undefined {
-    return this.#life?.pid;
+    return this.#incarnation?.pid;
   }
 
   /** Resolves when the process is running. The data of the previous incarnation is retained. */
   async start(): Promise<void> {
-    const { node, container, logFile } = this.#parts;
-    assert(this.#life === undefined, `${node} is already running`);
-    const saidBefore = lengthOf(logFile);
+    const { node, container, logFile } = this.#options;
+    assert(this.#incarnation === undefined, `${node} is already running`);
+    const logOffset = lengthOf(logFile);
     const log = await this.#openLog();
     await container.start();
     const { State } = await container.inspect();
     const exited = Promise.withResolvers<boolean>();
-    const life: Life = { pid: State.Pid, gone: exited.promise, asked: 'nothing', isPaused: false };
-    this.#life = life;
+    const incarnation: Incarnation = {
+      pid: State.Pid,
+      exit: exited.promise,
+      requested: 'nothing',
+      isPaused: false,
+    };
+    this.#incarnation = incarnation;
     const end = (status: number | undefined): void => {
-      this.#life = undefined;
-      const signal = status === undefined ? null : signalOf(status);
+      this.#incarnation = undefined;
+      const signal = status === undefined ? null : signalFromExitCode(status);
       const code = signal === null ? (status ?? null) : null;
       // A node that crashed just before it was killed still counts as crashed.
-      const isExpected = life.asked === 'stop' || (life.asked === 'kill' && signal === 'SIGKILL');
+      const isExpected =
+        incarnation.requested === 'stop' ||
+        (incarnation.requested === 'kill' && signal === 'SIGKILL');
       exited.resolve(status !== undefined && signal !== 'SIGKILL');
-      const said = isExpected ? [] : lastLines(logFile, saidBefore);
-      this.#parts.onExit({ node, code, signal, isExpected, lastLines: said });
+      const lines = isExpected ? [] : lastLines(logFile, logOffset);
+      this.#options.onExit({ node, code, signal, isExpected, lastLines: lines });
     };
     // The engine responds when the container exits, or immediately if it already has.
     const ended: Promise<{ readonly StatusCode: number }> = container.wait();
@@ -97,7 +104,7 @@ export class NodeContainer {
 
   /** Sends SIGKILL, even to a paused node, and resolves when the process has exited. */
   async kill(): Promise<void> {
-    await this.#end('kill', 'SIGKILL', KILL_LIMIT_MS);
+    await this.#terminate('kill', 'SIGKILL', KILL_LIMIT_MS);
   }
 
   /**
@@ -106,56 +113,60 @@ export class NodeContainer {
    * @returns whether the node exited gracefully
    */
   async stop(graceMs: number): Promise<boolean> {
-    const life = this.#life;
-    if (life === undefined) return false;
-    if (!life.isPaused) {
+    const incarnation = this.#incarnation;
+    if (incarnation === undefined) return false;
+    if (!incarnation.isPaused) {
       try {
-        await this.#end('stop', 'SIGTERM', graceMs);
-        return await life.gone;
+        await this.#terminate('stop', 'SIGTERM', graceMs);
+        return await incarnation.exit;
       } catch {
         // The node ignored SIGTERM, or the engine has not reported its exit yet.
       }
     }
-    await this.#end('stop', 'SIGKILL', KILL_LIMIT_MS);
-    return life.gone;
+    await this.#terminate('stop', 'SIGKILL', KILL_LIMIT_MS);
+    return incarnation.exit;
   }
 
   /** Freezes all processes of the node. @throws when the node is down */
   async pause(): Promise<void> {
-    const life = this.#life;
-    if (life === undefined) throw new Error(`${this.#parts.node} is down`);
-    if (life.isPaused) return;
-    await freeze(this.#parts.container);
-    life.isPaused = true;
+    const incarnation = this.#incarnation;
+    if (incarnation === undefined) throw new Error(`${this.#options.node} is down`);
+    if (incarnation.isPaused) return;
+    await freeze(this.#options.container);
+    incarnation.isPaused = true;
   }
 
   /** Has no effect unless the node is paused. */
   async resume(): Promise<void> {
-    const life = this.#life;
-    if (life?.isPaused !== true) return;
-    await this.#parts.container.unpause();
-    life.isPaused = false;
+    const incarnation = this.#incarnation;
+    if (incarnation?.isPaused !== true) return;
+    await this.#options.container.unpause();
+    incarnation.isPaused = false;
   }
 
-  async #end(asked: 'kill' | 'stop', signal: NodeJS.Signals, limitMs: number): Promise<void> {
-    const { node, container } = this.#parts;
-    const life = this.#life;
-    if (life === undefined) return;
-    const askedBefore = life.asked;
-    if (askedBefore === 'nothing') life.asked = asked;
+  async #terminate(
+    requested: 'kill' | 'stop',
+    signal: NodeJS.Signals,
+    limitMs: number,
+  ): Promise<void> {
+    const { node, container } = this.#options;
+    const incarnation = this.#incarnation;
+    if (incarnation === undefined) return;
+    const requestedBefore = incarnation.requested;
+    if (requestedBefore === 'nothing') incarnation.requested = requested;
     try {
       await container.kill({ signal });
     } catch (error) {
       // The process exited before the signal arrived, so the exit is unexpected.
       if (!isNotRunning(error)) throw error;
-      life.asked = askedBefore;
+      incarnation.requested = requestedBefore;
     }
-    await withTimeLimit(life.gone, limitMs, `${node} did not exit after ${signal}`);
+    await withTimeLimit(incarnation.exit, limitMs, `${node} did not exit after ${signal}`);
   }
 
   /** Call this before the start, so that no output is lost. `ended` resolves at end of output. */
   async #openLog(): Promise<{ readonly ended: Promise<void> }> {
-    const { docker, container, logFile } = this.#parts;
+    const { docker, container, logFile } = this.#options;
     const stream = await container.attach({ ...ATTACH_STDIO });
     const file = createWriteStream(logFile, { flags: 'a' });
     // A log write error must not stop the node. The run's other files will report a full disk.
@@ -168,7 +179,7 @@ export class NodeContainer {
 }
 
 /** The engine reports death by a signal as exit code 128 plus the signal number. */
-function signalOf(code: number): string | null {
+function signalFromExitCode(code: number): string | null {
   return SIGNALS.get(code - 128) ?? null;
 }
 

@@ -24,7 +24,7 @@ test('no enclosing container is found when the engine does not know the id', asy
 });
 
 /** Creates a fake engine with this process in a container on networks with the given drivers. */
-function madeUpEngine(drivers: Readonly<Record<string, string>>, address: string) {
+function createFakeEngine(drivers: Readonly<Record<string, string>>, address: string) {
   const created: Dockerode.ContainerCreateOptions[] = [];
   const docker = {
     getImage: () => ({ inspect: async () => ({ Id: 'sha256:0' }) }),
@@ -58,7 +58,7 @@ test.runIf(process.platform === 'linux')(
     await once(reaper.listen(8080, address), 'listening');
     try {
       // Other machines may be on the macvlan network.
-      const { created, engine } = madeUpEngine({ lan: 'macvlan', compose: 'bridge' }, address);
+      const { created, engine } = createFakeEngine({ lan: 'macvlan', compose: 'bridge' }, address);
       await using _reaper = await startReaper(engine, 'gong-test');
       expect(created[0]?.HostConfig).toMatchObject({ NetworkMode: 'compose' });
       expect(created[0]?.HostConfig).not.toHaveProperty('PortBindings');
@@ -69,7 +69,7 @@ test.runIf(process.platform === 'linux')(
 );
 
 test('running in a container without a bridge network causes an error that explains the fix', async () => {
-  const { engine } = madeUpEngine({ none: 'null' }, '');
+  const { engine } = createFakeEngine({ none: 'null' }, '');
   await expect(startReaper(engine, 'gong-test')).rejects.toMatchObject({
     code: 'GONG-E215',
     why: expect.stringContaining('none') as string,

@@ -18,11 +18,11 @@ export interface OwnContainer {
 
 /** Returns undefined when this process uses the Docker host's network. */
 export async function findOwnContainer(docker: Dockerode): Promise<OwnContainer | undefined> {
-  const mounts = await inspected(docker, idIn(readMounts()) ?? hostname());
+  const mounts = await inspectContainer(docker, idIn(readMounts()) ?? hostname());
   if (mounts === undefined) return undefined;
   // A container may use the network namespace of another container.
   const [, other] = /^container:(.+)$/.exec(mounts.HostConfig.NetworkMode ?? '') ?? [];
-  const own = other === undefined ? mounts : await inspected(docker, other);
+  const own = other === undefined ? mounts : await inspectContainer(docker, other);
   if (own === undefined || own.HostConfig.NetworkMode === 'host') return undefined;
   return {
     id: own.Id,
@@ -39,7 +39,7 @@ export function idIn(mounts: string): string | undefined {
 }
 
 /** Returns undefined unless `id` identifies a container of this engine. */
-async function inspected(
+async function inspectContainer(
   docker: Dockerode,
   id: string,
 ): Promise<Dockerode.ContainerInspectInfo | undefined> {

@@ -6,7 +6,7 @@ import type { Place } from './places.ts';
 
 /** The result of pinging one possible engine location. */
 export interface Try {
-  readonly place: Place;
+  readonly location: Place;
   /** Undefined when an engine responded. */
   readonly error: string | undefined;
   /** True when any server accepted the connection, even if it is not Docker. */
@@ -32,9 +32,9 @@ export interface Connection {
   readonly key?: Buffer;
 }
 
-export function connectionTo(place: Place): Connection {
-  if ('path' in place) return { socketPath: place.path, protocol: 'http' };
-  const { host, port, certificates } = place;
+export function connectionTo(location: Place): Connection {
+  if ('path' in location) return { socketPath: location.path, protocol: 'http' };
+  const { host, port, certificates } = location;
   if (certificates === undefined) return { host, port, protocol: 'http' };
   const files = (['ca', 'cert', 'key'] as const).flatMap((name) => {
     const file = path.join(certificates, `${name}.pem`);
@@ -44,26 +44,27 @@ export function connectionTo(place: Place): Connection {
 }
 
 /** Requests `/_ping`, the only Docker endpoint that needs no API version. */
-export async function ping(place: Place): Promise<Try> {
+export async function ping(location: Place): Promise<Try> {
   const { promise, resolve } = Promise.withResolvers<Try>();
-  const { protocol, ...connection } = connectionTo(place);
+  const { protocol, ...connection } = connectionTo(location);
   let isTaken = false;
-  const fail = (error: string): void => resolve({ place, error, isTaken, apiVersion: undefined });
+  const fail = (error: string): void =>
+    resolve({ location, error, isTaken, apiVersion: undefined });
   const { request } = protocol === 'https' ? https : http;
-  const asked = request({ ...connection, path: '/_ping', agent: false }, (answer) => {
-    const apiVersion = answer.headers['api-version'];
-    if (answer.statusCode !== 200 || typeof apiVersion !== 'string') {
-      fail(`not a Docker engine (HTTP ${answer.statusCode} in response to a ping)`);
-    } else resolve({ place, error: undefined, isTaken, apiVersion });
+  const pingRequest = request({ ...connection, path: '/_ping', agent: false }, (response) => {
+    const apiVersion = response.headers['api-version'];
+    if (response.statusCode !== 200 || typeof apiVersion !== 'string') {
+      fail(`not a Docker engine (HTTP ${response.statusCode} in response to a ping)`);
+    } else resolve({ location, error: undefined, isTaken, apiVersion });
   });
-  asked.on('socket', (socket) => socket.on('connect', () => (isTaken = true)));
-  asked.on('error', (error: NodeJS.ErrnoException) => fail(error.code ?? error.message));
+  pingRequest.on('socket', (socket) => socket.on('connect', () => (isTaken = true)));
+  pingRequest.on('error', (error: NodeJS.ErrnoException) => fail(error.code ?? error.message));
   const timer = setTimeout(() => fail(`no response within ${PING_MS_MAX / 1_000} s`), PING_MS_MAX);
-  asked.end();
+  pingRequest.end();
   try {
     return await promise;
   } finally {
     clearTimeout(timer);
-    asked.destroy();
+    pingRequest.destroy();
   }
 }

@@ -12,7 +12,7 @@ afterAll(() => rmSync(home, { recursive: true }));
 afterEach(() => void vi.unstubAllEnvs());
 
 /** Switches to an empty home directory and unsets the Docker environment variables. */
-function atHome(name: string, env: NodeJS.ProcessEnv = {}): string {
+function useEmptyHome(name: string, env: NodeJS.ProcessEnv = {}): string {
   const directory = path.join(home, name);
   mkdirSync(directory);
   const unset = ['DOCKER_HOST', 'DOCKER_CONTEXT', 'DOCKER_CONFIG', 'TESTCONTAINERS_HOST_OVERRIDE'];
@@ -58,13 +58,13 @@ test('port 2376 uses TLS with the certificates in DOCKER_CERT_PATH, and port 237
 });
 
 test('the engine of the current Docker context is tried before the default sockets', async () => {
-  const config = path.join(atHome('context'), '.docker');
+  const config = path.join(useEmptyHome('context'), '.docker');
   writeContext(config, 'colima', 'unix:///colima/docker.sock');
   writeContext(config, 'orbstack', 'unix:///orbstack/docker.sock');
   writeFileSync(path.join(config, 'config.json'), '{"currentContext":"colima"}');
   const first = async (env: NodeJS.ProcessEnv): Promise<string> => {
-    const [place] = await placesOf(env);
-    return place === undefined ? '' : nameOf(place);
+    const [location] = await placesOf(env);
+    return location === undefined ? '' : nameOf(location);
   };
   expect(await first({})).toBe('/colima/docker.sock (context colima)');
   const orbstack = { DOCKER_CONTEXT: 'orbstack' };
@@ -76,7 +76,7 @@ test('the engine of the current Docker context is tried before the default socke
 });
 
 test('a Docker context for a remote machine is ignored', async () => {
-  const config = path.join(atHome('remote'), '.docker');
+  const config = path.join(useEmptyHome('remote'), '.docker');
   // This address is reserved for documentation (RFC 5737) and is not contacted.
   writeContext(config, 'remote', 'tcp://192.0.2.1:2375');
   writeContext(config, 'ssh', 'ssh://somebody@192.0.2.1');
@@ -88,7 +88,7 @@ test('a Docker context for a remote machine is ignored', async () => {
 });
 
 test('engines in .testcontainers.properties are tried first, and Java escapes are decoded', async () => {
-  const file = path.join(atHome('properties'), '.testcontainers.properties');
+  const file = path.join(useEmptyHome('properties'), '.testcontainers.properties');
   writeFileSync(
     file,
     '# a remark\ntc.host = tcp\\://127.0.0.1\\:4000\ndocker.host=unix:///mine.sock\n',
@@ -103,7 +103,7 @@ test('engines in .testcontainers.properties are tried first, and Java escapes ar
 test.runIf(process.platform === 'linux')(
   'the engine locations include rootless Docker and Podman, without duplicates',
   async () => {
-    atHome('rootless');
+    useEmptyHome('rootless');
     const found = (await placesOf({ XDG_RUNTIME_DIR: '/run/user/7' })).map(addressOf);
     expect(found).toContain('/run/user/7/docker.sock');
     expect(found).toContain('/run/user/7/podman/podman.sock');
@@ -153,7 +153,7 @@ test.each([
 );
 
 test('an engine that only a Docker context names is found', async () => {
-  const config = path.join(atHome('found'), '.docker');
+  const config = path.join(useEmptyHome('found'), '.docker');
   const socket = path.join(home, 'context.sock');
   await using _engine = await madeUpEngine({ path: socket });
   writeContext(config, 'mine', `unix://${socket}`);

@@ -6,16 +6,16 @@ import { UserError } from '../../lib/user-error.ts';
 import { isThisMachine } from './loopback.ts';
 
 /** A socket or TCP address at which a Docker engine may listen. */
-export type Place = (SocketPlace | PortPlace) & {
+export type Place = (SocketLocation | TcpLocation) & {
   /** The configuration that names this location, such as `context colima`. Defaults have none. */
   readonly namedBy?: string;
 };
 
-interface SocketPlace {
+interface SocketLocation {
   readonly path: string;
 }
 
-interface PortPlace {
+interface TcpLocation {
   /** A host name or address. IPv6 addresses have no brackets: `::1`. */
   readonly host: string;
   readonly port: number;
@@ -23,7 +23,7 @@ interface PortPlace {
   readonly certificates?: string | undefined;
 }
 
-const PORT = '2375';
+const DEFAULT_PORT = '2375';
 /** This port always implies TLS. */
 const TLS_PORT = '2376';
 
@@ -40,53 +40,53 @@ export async function placesOf(env: NodeJS.ProcessEnv): Promise<readonly Place[]
   if (named !== '') {
     const usesTls = (env['DOCKER_TLS_VERIFY'] ?? '') !== '';
     const certificates = env['DOCKER_CERT_PATH'] ?? configDirectory(env);
-    const place = placeNamed(named, { certificates, usesTls });
-    if (place === undefined) throw notUnderstood(named);
-    return [place];
+    const location = parseLocation(named, { certificates, usesTls });
+    if (location === undefined) throw unsupportedHostError(named);
+    return [location];
   }
-  const set = [...setForTestcontainers(), ...contextOf(env)];
-  const near: Place[] = [];
-  for (const place of set) {
+  const set = [...readTestcontainersLocations(), ...readContextLocations(env)];
+  const local: Place[] = [];
+  for (const location of set) {
     // Skip remote engines: their nodes are unreachable, and a local engine may exist too.
-    if ('path' in place || (await isThisMachine(place.host))) near.push(place);
+    if ('path' in location || (await isThisMachine(location.host))) local.push(location);
   }
-  const all = [...near, ...usualSockets(env).map((socket): Place => ({ path: socket }))];
+  const all = [...local, ...defaultSockets(env).map((socket): Place => ({ path: socket }))];
   const names = all.map(addressOf);
-  return all.filter((place, i) => names.indexOf(addressOf(place)) === i);
+  return all.filter((location, i) => names.indexOf(addressOf(location)) === i);
 }
 
 /** Formats a location as `/var/run/docker.sock` or `localhost:2375`. */
-export function addressOf(place: Place): string {
-  if ('path' in place) return place.path;
-  return `${place.host.includes(':') ? `[${place.host}]` : place.host}:${place.port}`;
+export function addressOf(location: Place): string {
+  if ('path' in location) return location.path;
+  return `${location.host.includes(':') ? `[${location.host}]` : location.host}:${location.port}`;
 }
 
 /** Formats a location for messages, with the configuration that names it. */
-export function nameOf(place: Place): string {
-  const { namedBy } = place;
-  return namedBy === undefined ? addressOf(place) : `${addressOf(place)} (${namedBy})`;
+export function nameOf(location: Place): string {
+  const { namedBy } = location;
+  return namedBy === undefined ? addressOf(location) : `${addressOf(location)} (${namedBy})`;
 }
 
 /** Parses an engine address in the same way as the `docker` command. */
-function placeNamed(
-  spelled: string,
+function parseLocation(
+  address: string,
   { certificates, usesTls }: { readonly certificates: string; readonly usesTls: boolean },
 ): Place | undefined {
   // A socket path may contain characters that are invalid in a URL.
-  const [, socket] = /^unix:\/\/(\/.*)$/.exec(spelled) ?? [];
+  const [, socket] = /^unix:\/\/(\/.*)$/.exec(address) ?? [];
   if (socket !== undefined) return { path: socket };
   // URL parsing drops a scheme's default port. The `tcp` scheme has no default port.
-  const url = URL.parse(spelled.replace(/^(?:https?:\/\/|(?!.*\/\/))/, 'tcp://'));
+  const url = URL.parse(address.replace(/^(?:https?:\/\/|(?!.*\/\/))/, 'tcp://'));
   if (url?.protocol !== 'tcp:' || url.hostname === '') return undefined;
-  const isSecure = usesTls || spelled.startsWith('https:') || url.port === TLS_PORT;
+  const isSecure = usesTls || address.startsWith('https:') || url.port === TLS_PORT;
   return {
     host: url.hostname.replace(/^\[(.*)\]$/, '$1'),
-    port: Number(url.port === '' ? PORT : url.port),
+    port: Number(url.port === '' ? DEFAULT_PORT : url.port),
     ...(isSecure ? { certificates } : {}),
   };
 }
 
-function notUnderstood(dockerHost: string): UserError {
+function unsupportedHostError(dockerHost: string): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E204',
@@ -97,9 +97,9 @@ function notUnderstood(dockerHost: string): UserError {
 }
 
 /** Reads engine locations from `~/.testcontainers.properties`. */
-function setForTestcontainers(): readonly Place[] {
+function readTestcontainersLocations(): readonly Place[] {
   const file = path.join(homedir(), '.testcontainers.properties');
-  const text = read(file) ?? '';
+  const text = tryReadFile(file) ?? '';
   const properties = new Map(
     Array.from(text.matchAll(/^[ \t]*([\w.]+)[ \t]*[=:][ \t]*(.*?)\s*$/gm), ([, name, value]) => [
       name,
@@ -108,29 +108,29 @@ function setForTestcontainers(): readonly Place[] {
     ]),
   );
   return ['tc.host', 'docker.host'].flatMap((name) => {
-    const place = placeNamed(properties.get(name) ?? '', {
+    const location = parseLocation(properties.get(name) ?? '', {
       certificates: properties.get('docker.cert.path') ?? '',
       usesTls: ['1', 'true'].includes(properties.get('docker.tls.verify') ?? ''),
     });
-    return place === undefined ? [] : [{ ...place, namedBy: `${name} in ${file}` }];
+    return location === undefined ? [] : [{ ...location, namedBy: `${name} in ${file}` }];
   });
 }
 
 /** Reads the current Docker context. Docker Desktop, Colima, OrbStack and Rancher create one. */
-function contextOf(env: NodeJS.ProcessEnv): readonly Place[] {
+function readContextLocations(env: NodeJS.ProcessEnv): readonly Place[] {
   const directory = configDirectory(env);
-  const config = parsed(read(path.join(directory, 'config.json')));
-  const asked = env['DOCKER_CONTEXT'] ?? '';
-  const name = asked === '' ? text(config, 'currentContext') : asked;
+  const config = tryParseJson(tryReadFile(path.join(directory, 'config.json')));
+  const requested = env['DOCKER_CONTEXT'] ?? '';
+  const name = requested === '' ? text(config, 'currentContext') : requested;
   if (name === undefined || name === '' || name === 'default') return [];
   const id = createHash('sha256').update(name).digest('hex');
   const contexts = path.join(directory, 'contexts');
-  const meta = parsed(read(path.join(contexts, 'meta', id, 'meta.json')));
+  const meta = tryParseJson(tryReadFile(path.join(contexts, 'meta', id, 'meta.json')));
   const host = text(meta, 'Endpoints', 'docker', 'Host');
   const certificates = path.join(contexts, 'tls', id, 'docker');
   const usesTls = existsSync(certificates);
-  const place = host === undefined ? undefined : placeNamed(host, { certificates, usesTls });
-  return place === undefined ? [] : [{ ...place, namedBy: `context ${name}` }];
+  const location = host === undefined ? undefined : parseLocation(host, { certificates, usesTls });
+  return location === undefined ? [] : [{ ...location, namedBy: `context ${name}` }];
 }
 
 function configDirectory(env: NodeJS.ProcessEnv): string {
@@ -139,7 +139,7 @@ function configDirectory(env: NodeJS.ProcessEnv): string {
 }
 
 /** Returns the socket paths of standard Docker, Colima, Rancher, OrbStack and Podman installs. */
-function usualSockets(env: NodeJS.ProcessEnv): readonly string[] {
+function defaultSockets(env: NodeJS.ProcessEnv): readonly string[] {
   const own = env['XDG_RUNTIME_DIR'] ?? `/run/user/${userInfo().uid}`;
   const isMac = process.platform === 'darwin';
   return [
@@ -159,7 +159,7 @@ function usualSockets(env: NodeJS.ProcessEnv): readonly string[] {
 }
 
 /** Returns undefined when the file is missing or unreadable. */
-function read(file: string): string | undefined {
+function tryReadFile(file: string): string | undefined {
   try {
     return readFileSync(file, 'utf8');
   } catch {
@@ -168,7 +168,7 @@ function read(file: string): string | undefined {
 }
 
 /** Returns undefined for invalid JSON, which the `docker` command cannot use either. */
-function parsed(json: string | undefined): unknown {
+function tryParseJson(json: string | undefined): unknown {
   try {
     return JSON.parse(json ?? 'null');
   } catch {

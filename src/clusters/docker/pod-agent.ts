@@ -17,7 +17,7 @@ import type { Pod } from './pods.ts';
 
 /** The timeouts allow for a busy machine. */
 const READY_LIMIT_MS = 60_000;
-const ANSWER_LIMIT_MS = 60_000;
+const RESPONSE_LIMIT_MS = 60_000;
 
 /** The harness's client for the agent in a pod. */
 export class PodAgent {
@@ -39,15 +39,15 @@ export class PodAgent {
   }
 
   /** Starts the agent in the pod's network namespace and resolves when it is ready. */
-  static async start(site: PodSite, pod: Pod, program: string): Promise<PodAgent> {
-    const { docker } = site.engine;
+  static async start(context: PodSite, pod: Pod, program: string): Promise<PodAgent> {
+    const { docker } = context.engine;
     const container = await docker.createContainer({
-      name: `${site.name}-${pod.node}-links`,
-      Image: await site.image('raft'),
+      name: `${context.name}-${pod.node}-links`,
+      Image: await context.image('raft'),
       Entrypoint: [],
       Cmd: ['node', '--input-type=module', '--eval', program, '--', pod.address],
       User: String(AGENT_UID),
-      Labels: site.labels,
+      Labels: context.labels,
       ...OPEN_STDIN,
       HostConfig: {
         NetworkMode: `container:${pod.holderId}`,
@@ -59,8 +59,8 @@ export class PodAgent {
     const stream = await container.attach({ ...ATTACH_STDIO });
     const [output, errors] = [new PassThrough(), new PassThrough()];
     docker.modem.demuxStream(stream, output, errors);
-    let said = '';
-    errors.on('data', (chunk: Buffer) => (said = (said + chunk.toString()).slice(-2_000)));
+    let stderr = '';
+    errors.on('data', (chunk: Buffer) => (stderr = (stderr + chunk.toString()).slice(-2_000)));
     const agent = new PodAgent(stream, output, pod.node);
     const ready = Promise.withResolvers<AgentResult>();
     agent.#waiting.set(0, ready);
@@ -70,7 +70,7 @@ export class PodAgent {
       await withTimeLimit(ready.promise, READY_LIMIT_MS, what);
     } catch (cause) {
       const why = errorMessage(cause);
-      throw new Error(said === '' ? why : `${why}: ${said.trim()}`, { cause });
+      throw new Error(stderr === '' ? why : `${why}: ${stderr.trim()}`, { cause });
     }
     return agent;
   }
@@ -86,7 +86,7 @@ export class PodAgent {
     try {
       const what = `a network agent did not respond to '${request.type}'`;
       // The protocol determines the response type from the request type.
-      return (await withTimeLimit(waiting.promise, ANSWER_LIMIT_MS, what)) as AgentResultOf<R>;
+      return (await withTimeLimit(waiting.promise, RESPONSE_LIMIT_MS, what)) as AgentResultOf<R>;
     } finally {
       this.#waiting.delete(id);
     }

@@ -17,7 +17,7 @@ import type { Pods } from './pods.ts';
 
 export interface PodFeature {
   readonly capabilities: readonly Capability[];
-  open(site: PodSite): Promise<OpenFeature>;
+  open(context: PodSite): Promise<OpenFeature>;
 }
 
 /** The cluster information that is available before the pods are created. */

@@ -14,7 +14,7 @@ const SILENCE_MS = 25;
 const HEAL_LIMIT_MS = 10_000;
 
 /** A fault that the kernel applies to packets. */
-type WireFault =
+type PacketFault =
   | { readonly type: 'cut'; readonly links: readonly Link[] }
   | { readonly type: 'lose'; readonly links: readonly Link[]; readonly probability: number };
 
@@ -38,28 +38,28 @@ export interface PodLinksParts {
  * connection stays disconnected for longer than the cut.
  */
 export class PodLinks {
-  readonly #parts: PodLinksParts;
-  readonly #places: readonly Place[];
-  readonly #wireFaults = new Map<number, WireFault>();
+  readonly #options: PodLinksParts;
+  readonly #addresses: readonly Place[];
+  readonly #packetFaults = new Map<number, PacketFault>();
   /** Links that have ever had a packet loss fault. Lost packets are counted only for these. */
   readonly #lossy = new Set<string>();
   readonly #saving = new Map<NodeId, Promise<string>>();
   #nextFault = 1;
 
-  private constructor(parts: PodLinksParts) {
-    this.#parts = parts;
-    this.#places = parts.pods.nodes.map((node) => {
-      return { node, address: parts.pods.pod(node).address };
+  private constructor(options: PodLinksParts) {
+    this.#options = options;
+    this.#addresses = options.pods.nodes.map((node) => {
+      return { node, address: options.pods.pod(node).address };
     });
   }
 
   /** Call this before any node starts, because existing connections would bypass the proxies. */
-  static async open(parts: PodLinksParts): Promise<PodLinks> {
-    const links = new PodLinks(parts);
-    await links.#everywhere(async (node) => {
+  static async open(options: PodLinksParts): Promise<PodLinks> {
+    const links = new PodLinks(options);
+    await links.#forEachNode(async (node) => {
       await links.#agent(node).request({
         type: 'open',
-        links: links.#places.flatMap(({ node: to, address }, i) =>
+        links: links.#addresses.flatMap(({ node: to, address }, i) =>
           to === node
             ? []
             : [
@@ -73,27 +73,27 @@ export class PodLinks {
               ],
         ),
       });
-      await links.#restore(node, firstRules(node, links.#places));
+      await links.#restore(node, firstRules(node, links.#addresses));
     });
     await links.#verifyOpen(links.#all());
     return links;
   }
 
   readonly control: LinkControl = {
-    cut: (links) => this.#cut(this.#known(links)),
-    slow: (links, delay) => this.#atProxies(this.#known(links), { type: 'slow', delay }),
+    cut: (links) => this.#cut(this.#validate(links)),
+    slow: (links, delay) => this.#injectProxyFault(this.#validate(links), { type: 'slow', delay }),
     reset: async (links) => {
-      const counts = await this.#eachAgent(this.#known(links), (own) => {
+      const counts = await this.#eachAgent(this.#validate(links), (own) => {
         return { type: 'reset', links: own };
       });
       return counts.reduce((sum, count) => sum + count, 0);
     },
     resetEvery: (links, everyNs) => {
-      return this.#atProxies(this.#known(links), { type: 'reset-every', everyNs });
+      return this.#injectProxyFault(this.#validate(links), { type: 'reset-every', everyNs });
     },
-    lose: (links, probability) => this.#lose(this.#known(links), probability),
+    lose: (links, probability) => this.#lose(this.#validate(links), probability),
     throttle: (links, bytesPerSecond) => {
-      return this.#atProxies(this.#known(links), { type: 'throttle', bytesPerSecond });
+      return this.#injectProxyFault(this.#validate(links), { type: 'throttle', bytesPerSecond });
     },
     healAll: () => this.#healAll(),
     traffic: (link) => this.#traffic(link),
@@ -101,12 +101,12 @@ export class PodLinks {
 
   async #cut(links: readonly Link[]): Promise<AsyncDisposable> {
     const fault = this.#nextFault++;
-    const healing = this.#heal(() => this.#healWire(fault));
+    const healing = this.#heal(() => this.#healPacketFault(fault));
     try {
       // Stop the agents first, so that packets already in the kernel still arrive.
       await this.#eachAgent(links, (own) => ({ type: 'cut', fault, links: own }));
-      this.#wireFaults.set(fault, { type: 'cut', links });
-      await this.#updateWire(links);
+      this.#packetFaults.set(fault, { type: 'cut', links });
+      await this.#updatePacketFilters(links);
       await this.#verifyCut(links);
     } catch (error) {
       await healing().catch(() => {});
@@ -118,28 +118,28 @@ export class PodLinks {
   /** Makes a heal idempotent. A cluster that is shutting down has no links left to heal. */
   #heal(act: () => Promise<void>): () => Promise<void> {
     let done: Promise<void> | undefined;
-    return () => (done ??= this.#parts.pods.isEnding ? Promise.resolve() : act());
+    return () => (done ??= this.#options.pods.isEnding ? Promise.resolve() : act());
   }
 
   /** Updates the kernel first, so that the data which the agents release is not dropped. */
-  async #healWire(fault: number): Promise<void> {
-    const links = this.#wireFaults.get(fault)?.links ?? [];
-    this.#wireFaults.delete(fault);
-    await this.#updateWire(links);
-    await this.#everywhere((node) => this.#agent(node).request({ type: 'heal', fault }));
+  async #healPacketFault(fault: number): Promise<void> {
+    const links = this.#packetFaults.get(fault)?.links ?? [];
+    this.#packetFaults.delete(fault);
+    await this.#updatePacketFilters(links);
+    await this.#forEachNode((node) => this.#agent(node).request({ type: 'heal', fault }));
     await this.#verifyOpen(links.filter((link) => !this.#isCut(link)));
   }
 
   async #lose(links: readonly Link[], probability: number): Promise<AsyncDisposable> {
     const fault = this.#nextFault++;
-    for (const link of links) this.#lossy.add(nameOf(link));
+    for (const link of links) this.#lossy.add(formatLink(link));
     const heal = this.#heal(async () => {
-      this.#wireFaults.delete(fault);
-      await this.#updateWire(links);
+      this.#packetFaults.delete(fault);
+      await this.#updatePacketFilters(links);
     });
-    this.#wireFaults.set(fault, { type: 'lose', links, probability });
+    this.#packetFaults.set(fault, { type: 'lose', links, probability });
     try {
-      await this.#updateWire(links);
+      await this.#updatePacketFilters(links);
     } catch (error) {
       await heal().catch(() => {});
       throw error;
@@ -147,10 +147,10 @@ export class PodLinks {
     return { [Symbol.asyncDispose]: heal };
   }
 
-  async #atProxies(links: readonly Link[], what: ProxyFault): Promise<AsyncDisposable> {
+  async #injectProxyFault(links: readonly Link[], what: ProxyFault): Promise<AsyncDisposable> {
     const fault = this.#nextFault++;
     const heal = this.#heal(async () => {
-      await this.#everywhere((node) => this.#agent(node).request({ type: 'heal', fault }));
+      await this.#forEachNode((node) => this.#agent(node).request({ type: 'heal', fault }));
     });
     try {
       await this.#eachAgent(links, (own) => ({ ...what, fault, links: own }));
@@ -162,18 +162,18 @@ export class PodLinks {
   }
 
   async #healAll(): Promise<void> {
-    const wasHurt = this.#wireFaults.size > 0;
-    this.#wireFaults.clear();
-    if (wasHurt) await this.#updateWire(this.#all());
-    await this.#everywhere((node) => this.#agent(node).request({ type: 'heal-all' }));
+    const hadPacketFaults = this.#packetFaults.size > 0;
+    this.#packetFaults.clear();
+    if (hadPacketFaults) await this.#updatePacketFilters(this.#all());
+    await this.#forEachNode((node) => this.#agent(node).request({ type: 'heal-all' }));
     await this.#verifyOpen(this.#all());
   }
 
   async #traffic(link: Link): Promise<LinkTraffic> {
-    const [{ from, to } = link] = this.#known([link]);
+    const [{ from, to } = link] = this.#validate([link]);
     const [traffic, lost] = await Promise.all([
       this.#agent(from).request({ type: 'traffic', link: { from, to } }),
-      this.#lossy.has(nameOf(link)) ? this.#lostPackets(link) : 0,
+      this.#lossy.has(formatLink(link)) ? this.#lostPackets(link) : 0,
     ]);
     return { ...traffic, lostPackets: lost };
   }
@@ -182,17 +182,17 @@ export class PodLinks {
   async #lostPackets(link: Link): Promise<number> {
     const counted = await Promise.all(
       (['from', 'to'] as const).map(async (end) => {
-        return lostPackets(await this.#saved(link[end]), link, end);
+        return lostPackets(await this.#readRules(link[end]), link, end);
       }),
     );
     return counted.reduce((sum, count) => sum + count, 0);
   }
 
   /** Reads a pod's iptables rules and counters. Simultaneous callers share one read. */
-  #saved(node: NodeId): Promise<string> {
-    const asked = this.#saving.get(node);
-    if (asked !== undefined) return asked;
-    const { pods, iptables } = this.#parts;
+  #readRules(node: NodeId): Promise<string> {
+    const pending = this.#saving.get(node);
+    if (pending !== undefined) return pending;
+    const { pods, iptables } = this.#options;
     const saving = pods.pod(node).shell.run(`${iptables} iptables-save -c -t filter`);
     this.#saving.set(node, saving);
     queueMicrotask(() => this.#saving.delete(node));
@@ -200,45 +200,45 @@ export class PodLinks {
   }
 
   /** Rewrites the complete packet filter of every pod at either end of the given links. */
-  async #updateWire(links: readonly Link[]): Promise<void> {
+  async #updatePacketFilters(links: readonly Link[]): Promise<void> {
     const touched = new Set(links.flatMap(({ from, to }) => [from, to]));
     // Read the state synchronously, so that a later update always has newer state.
     const wires = this.#all().map((link) => {
       return { ...link, isCut: this.#isCut(link), loss: this.#lossOf(link) };
     });
     await Promise.all(
-      [...touched].map((node) => this.#restore(node, wireRules(node, this.#places, wires))),
+      [...touched].map((node) => this.#restore(node, wireRules(node, this.#addresses, wires))),
     );
   }
 
   async #restore(node: NodeId, rules: string): Promise<void> {
-    const { pods, iptables } = this.#parts;
+    const { pods, iptables } = this.#options;
     await pods
       .pod(node)
       .shell.run(`${iptables} iptables-restore --noflush <<'RULES'\n${rules}RULES`);
   }
 
   async #verifyCut(links: readonly Link[]): Promise<void> {
-    const open = (await this.#reach(links, SILENCE_MS)).map(nameOf);
+    const open = (await this.#reach(links, SILENCE_MS)).map(formatLink);
     if (open.length > 0)
       throw new Error(`these links are still open after the cut: ${open.join(', ')}`);
   }
 
   async #verifyOpen(links: readonly Link[]): Promise<void> {
-    const open = new Set((await this.#reach(links, HEAL_LIMIT_MS)).map(nameOf));
-    const shut = links.map(nameOf).filter((name) => !open.has(name));
+    const open = new Set((await this.#reach(links, HEAL_LIMIT_MS)).map(formatLink));
+    const shut = links.map(formatLink).filter((name) => !open.has(name));
     if (shut.length > 0)
       throw new Error(`these links do not accept connections: ${shut.join(', ')}`);
   }
 
   /** Returns the links over which a test connection succeeds. */
   async #reach(links: readonly Link[], limitMs: number): Promise<readonly Link[]> {
-    const addressOf = (node: NodeId): string => this.#parts.pods.pod(node).address;
+    const addressOf = (node: NodeId): string => this.#options.pods.pod(node).address;
     const reached = await Promise.all(
       [...Map.groupBy(links, ({ from }) => from)].map(async ([from, own]) => {
         const hosts = own.map(({ to }) => addressOf(to));
-        const answering = await this.#agent(from).request({ type: 'reach', hosts, limitMs });
-        return own.filter(({ to }) => answering.includes(addressOf(to)));
+        const responding = await this.#agent(from).request({ type: 'reach', hosts, limitMs });
+        return own.filter(({ to }) => responding.includes(addressOf(to)));
       }),
     );
     return reached.flat();
@@ -256,43 +256,46 @@ export class PodLinks {
     return 1 - passed;
   }
 
-  #faultsOn({ from, to }: Link): readonly WireFault[] {
-    return [...this.#wireFaults.values()].filter(({ links }) =>
+  #faultsOn({ from, to }: Link): readonly PacketFault[] {
+    return [...this.#packetFaults.values()].filter(({ links }) =>
       links.some((link) => link.from === from && link.to === to),
     );
   }
 
-  #eachAgent<R extends AgentRequest>(links: readonly Link[], ask: (own: readonly Link[]) => R) {
+  #eachAgent<R extends AgentRequest>(
+    links: readonly Link[],
+    buildRequest: (own: readonly Link[]) => R,
+  ) {
     return Promise.all(
       [...Map.groupBy(links, ({ from }) => from)].map(([from, own]) =>
-        this.#agent(from).request(ask(own)),
+        this.#agent(from).request(buildRequest(own)),
       ),
     );
   }
 
-  async #everywhere(act: (node: NodeId) => Promise<unknown>): Promise<void> {
-    await Promise.all(this.#places.map(({ node }) => act(node)));
+  async #forEachNode(act: (node: NodeId) => Promise<unknown>): Promise<void> {
+    await Promise.all(this.#addresses.map(({ node }) => act(node)));
   }
 
   #agent(node: NodeId): PodAgent {
-    return defined(this.#parts.agents.get(node), `unknown node ${node}`);
+    return defined(this.#options.agents.get(node), `unknown node ${node}`);
   }
 
   #all(): readonly Link[] {
-    const { nodes } = this.#parts.pods;
+    const { nodes } = this.#options.pods;
     return nodes.flatMap((from) =>
       nodes.filter((to) => to !== from).map((to): Link => ({ from, to })),
     );
   }
 
-  #known(links: readonly Link[]): readonly Link[] {
+  #validate(links: readonly Link[]): readonly Link[] {
     return links.map(({ from, to }) => {
       assert(from !== to, `a node has no link to itself: ${from}`);
-      return { from: this.#parts.pods.pod(from).node, to: this.#parts.pods.pod(to).node };
+      return { from: this.#options.pods.pod(from).node, to: this.#options.pods.pod(to).node };
     });
   }
 }
 
-function nameOf({ from, to }: Link): string {
+function formatLink({ from, to }: Link): string {
   return `${from}->${to}`;
 }

@@ -14,7 +14,7 @@ export const PEER_PORT = 7_200;
 export const DATA_DIR = '/data';
 
 /** The capabilities that root needs to run a server as another user and manage it. */
-const SWITCHING_USER = ['SETUID', 'SETGID', 'CHOWN', 'FOWNER', 'DAC_OVERRIDE', 'KILL'];
+const SWITCH_USER_CAPABILITIES = ['SETUID', 'SETGID', 'CHOWN', 'FOWNER', 'DAC_OVERRIDE', 'KILL'];
 
 export interface PodParts {
   readonly engine: Engine;
@@ -41,59 +41,61 @@ export interface PodParts {
 }
 
 /** Creates both containers of a pod without starting the node. `removeRun` removes them. */
-export async function createPod(parts: PodParts): Promise<Pod> {
-  const { docker } = parts.engine;
-  const holder = await docker.createContainer(holderOptions(parts));
-  const shell = await HolderShell.attach(docker, holder);
-  await holder.start();
-  if (parts.hostPort !== undefined) await publishedPort(holder, `${CLIENT_PORT}/tcp`);
-  const container = await docker.createContainer(await parts.adapt(nodeOptions(parts, holder.id)));
-  const { node, address, logFile, onExit } = parts;
+export async function createPod(setup: PodParts): Promise<Pod> {
+  const { docker } = setup.engine;
+  const pauseContainer = await docker.createContainer(pauseContainerOptions(setup));
+  const shell = await HolderShell.attach(docker, pauseContainer);
+  await pauseContainer.start();
+  if (setup.hostPort !== undefined) await publishedPort(pauseContainer, `${CLIENT_PORT}/tcp`);
+  const container = await docker.createContainer(
+    await setup.adapt(nodeOptions(setup, pauseContainer.id)),
+  );
+  const { node, address, logFile, onExit } = setup;
   const process = new NodeContainer({ node, docker, container, logFile, onExit });
-  return { node, address, holderId: holder.id, shell, container, process };
+  return { node, address, holderId: pauseContainer.id, shell, container, process };
 }
 
-function holderOptions(parts: PodParts): Dockerode.ContainerCreateOptions {
+function pauseContainerOptions(setup: PodParts): Dockerode.ContainerCreateOptions {
   const port = `${CLIENT_PORT}/tcp`;
   return {
-    name: parts.name,
-    Hostname: parts.node,
-    Image: parts.images.tools,
+    name: setup.name,
+    Hostname: setup.node,
+    Image: setup.images.tools,
     Entrypoint: [],
     Cmd: ['/bin/sh'],
-    Labels: parts.labels,
+    Labels: setup.labels,
     ...OPEN_STDIN,
     ExposedPorts: { [port]: {} },
     HostConfig: {
-      NetworkMode: parts.network,
-      Mounts: sharedMounts(parts),
-      PortBindings: parts.hostPort === undefined ? {} : { [port]: onLoopback(parts.hostPort) },
+      NetworkMode: setup.network,
+      Mounts: sharedMounts(setup),
+      PortBindings: setup.hostPort === undefined ? {} : { [port]: onLoopback(setup.hostPort) },
       CapDrop: ['ALL'],
       // These apply only to the pod's network namespace. iptables-legacy needs a raw socket.
       CapAdd: ['NET_ADMIN', 'NET_RAW'],
       SecurityOpt: ['no-new-privileges'],
     },
     NetworkingConfig: {
-      EndpointsConfig: { [parts.network]: { IPAMConfig: { IPv4Address: parts.address } } },
+      EndpointsConfig: { [setup.network]: { IPAMConfig: { IPv4Address: setup.address } } },
     },
   };
 }
 
-function nodeOptions(parts: PodParts, holderId: string): Dockerode.ContainerCreateOptions {
-  const { command, args, env } = parts.spec;
+function nodeOptions(setup: PodParts, pauseContainerId: string): Dockerode.ContainerCreateOptions {
+  const { command, args, env } = setup.spec;
   return {
-    name: `${parts.name}-node`,
-    Image: parts.images.node,
+    name: `${setup.name}-node`,
+    Image: setup.images.node,
     Entrypoint: [],
     Cmd: [command, ...args],
     Env: Object.entries(env).map(([name, value]) => `${name}=${value}`),
-    Labels: parts.labels,
+    Labels: setup.labels,
     ...OPEN_STDIN,
     HostConfig: {
-      NetworkMode: `container:${holderId}`,
-      Mounts: [mountOf(parts, parts.volume, DATA_DIR), ...sharedMounts(parts)],
+      NetworkMode: `container:${pauseContainerId}`,
+      Mounts: [volumeMount(setup, setup.volume, DATA_DIR), ...sharedMounts(setup)],
       CapDrop: ['ALL'],
-      ...(parts.switchesUser ? { CapAdd: SWITCHING_USER } : {}),
+      ...(setup.switchesUser ? { CapAdd: SWITCH_USER_CAPABILITIES } : {}),
       SecurityOpt: ['no-new-privileges'],
       // The output is saved in the run directory, so Docker need not store it.
       LogConfig: { Type: 'none', Config: {} },
@@ -101,13 +103,13 @@ function nodeOptions(parts: PodParts, holderId: string): Dockerode.ContainerCrea
   };
 }
 
-function sharedMounts(parts: PodParts): Dockerode.MountSettings[] {
-  return parts.shared.map((directory) =>
-    mountOf(parts, `${parts.name}${directory.replaceAll('/', '-')}`, directory),
+function sharedMounts(setup: PodParts): Dockerode.MountSettings[] {
+  return setup.shared.map((directory) =>
+    volumeMount(setup, `${setup.name}${directory.replaceAll('/', '-')}`, directory),
   );
 }
 
-function mountOf({ labels }: PodParts, volume: string, at: string): Dockerode.MountSettings {
+function volumeMount({ labels }: PodParts, volume: string, at: string): Dockerode.MountSettings {
   return {
     Type: 'volume',
     Source: volume,

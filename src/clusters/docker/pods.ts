@@ -33,24 +33,24 @@ export class Pods {
   readonly #exits = new ExitReporter();
   readonly #queue = new SerialQueue();
   /** For each active fault that may end a node, a test of whether the fault caused an exit. */
-  readonly #excuses = new Set<(exit: NodeExit) => boolean>();
-  #isEnding = false;
+  readonly #exitAllowances = new Set<(exit: NodeExit) => boolean>();
+  #isShuttingDown = false;
 
   constructor(nodes: readonly NodeId[]) {
     this.nodes = nodes;
     this.processes = {
       pid: (node) => this.pod(node).process.pid,
-      kill: (node) => this.#inTurn(node, (one) => one.kill()),
-      stop: (node, graceNs) => this.#inTurn(node, (one) => one.stop(graceNs / MILLISECOND)),
-      start: (node) => this.#inTurn(node, (one) => one.start()),
-      pause: (node) => this.#inTurn(node, (one) => one.pause()),
-      resume: (node) => this.#inTurn(node, (one) => one.resume()),
+      kill: (node) => this.#enqueue(node, (one) => one.kill()),
+      stop: (node, graceNs) => this.#enqueue(node, (one) => one.stop(graceNs / MILLISECOND)),
+      start: (node) => this.#enqueue(node, (one) => one.start()),
+      pause: (node) => this.#enqueue(node, (one) => one.pause()),
+      resume: (node) => this.#enqueue(node, (one) => one.resume()),
     };
   }
 
   /** True once the cluster's disposal has started. */
   get isEnding(): boolean {
-    return this.#isEnding;
+    return this.#isShuttingDown;
   }
 
   /** The pods created so far, which may not be all of them during or after a failed launch. */
@@ -70,12 +70,12 @@ export class Pods {
    * Treats exits of the node as expected until disposal, because an active fault such as a full
    * disk may cause them. The caller must restart the node.
    *
-   * @param isOfFault - returns whether the fault caused an exit; by default, always true
+   * @param isCausedByFault - returns whether the fault caused an exit; by default, always true
    */
-  excuseExits(node: NodeId, isOfFault: (exit: NodeExit) => boolean = () => true): Disposable {
-    const isExcused = (exit: NodeExit): boolean => exit.node === node && isOfFault(exit);
-    this.#excuses.add(isExcused);
-    return { [Symbol.dispose]: () => void this.#excuses.delete(isExcused) };
+  excuseExits(node: NodeId, isCausedByFault: (exit: NodeExit) => boolean = () => true): Disposable {
+    const isAllowed = (exit: NodeExit): boolean => exit.node === node && isCausedByFault(exit);
+    this.#exitAllowances.add(isAllowed);
+    return { [Symbol.dispose]: () => void this.#exitAllowances.delete(isAllowed) };
   }
 
   onUnexpectedExit(listener: (exit: UnexpectedExit) => void): void {
@@ -86,22 +86,22 @@ export class Pods {
   hasExited(ended: NodeExit): void {
     const { node, code, signal, lastLines } = ended;
     // During shutdown, a container may be removed before its exit status is seen.
-    const isRemoved = this.#isEnding && code === null && signal === null;
+    const isRemoved = this.#isShuttingDown && code === null && signal === null;
     if (ended.isExpected || isRemoved) return;
     // Use `filter` instead of `some`, so that every active fault sees the exit.
-    if ([...this.#excuses].filter((isExcused) => isExcused(ended)).length > 0) return;
+    if ([...this.#exitAllowances].filter((isAllowed) => isAllowed(ended)).length > 0) return;
     this.#exits.report({ node, code, signal, lastLines });
   }
 
   /** Stops all nodes. Later process operations fail. */
   async stopAll(): Promise<void> {
-    this.#isEnding = true;
+    this.#isShuttingDown = true;
     await Promise.all(this.created.map(({ process }) => process.stop(STOP_GRACE_MS)));
   }
 
-  #inTurn<T>(node: NodeId, action: (process: NodeContainer) => Promise<T>): Promise<T> {
+  #enqueue<T>(node: NodeId, action: (process: NodeContainer) => Promise<T>): Promise<T> {
     return this.#queue.run(node, async () => {
-      if (this.#isEnding) throw new Error(`${node} is shutting down with its cluster`);
+      if (this.#isShuttingDown) throw new Error(`${node} is shutting down with its cluster`);
       return action(this.pod(node).process);
     });
   }

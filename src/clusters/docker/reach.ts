@@ -9,9 +9,9 @@ import type { Pods } from './pods.ts';
 import { overlap, parseSubnet } from './subnets.ts';
 
 /** A local network responds in under a millisecond or not at all. */
-const ANSWER_MS_MAX = 500;
+const RESPONSE_MS_MAX = 500;
 /** The timeout when there is no fallback route. It allows for a busy machine. */
-const ONLY_WAY_MS_MAX = 30_000;
+const NO_FALLBACK_MS_MAX = 30_000;
 
 /**
  * Returns each node's client URL, preferring the pod's own address. There, a stopped node refuses
@@ -27,22 +27,22 @@ export async function urlsOf(
   inside?: OwnContainer,
 ): Promise<ReadonlyMap<NodeId, string>> {
   const addresses = pods.nodes.map((node) => pods.pod(node).address);
-  const limitMs = inside === undefined ? ANSWER_MS_MAX : ONLY_WAY_MS_MAX;
-  const isNear =
-    addresses.every(isOnBridgeHere) &&
-    (await Promise.all(addresses.map((address) => isReached(address, limitMs)))).every(Boolean);
-  if (!isNear && inside !== undefined) throw outOfReach(inside, addresses);
+  const limitMs = inside === undefined ? RESPONSE_MS_MAX : NO_FALLBACK_MS_MAX;
+  const isDirectlyReachable =
+    addresses.every(isOnLocalSubnet) &&
+    (await Promise.all(addresses.map((address) => isReachable(address, limitMs)))).every(Boolean);
+  if (!isDirectlyReachable && inside !== undefined) throw unreachableNodesError(inside, addresses);
   return new Map(
     pods.nodes.map((node) => [
       node,
-      isNear
+      isDirectlyReachable
         ? `http://${pods.pod(node).address}:${CLIENT_PORT}`
         : `http://127.0.0.1:${ports.of(node)}`,
     ]),
   );
 }
 
-function outOfReach({ name }: OwnContainer, addresses: readonly string[]): UserError {
+function unreachableNodesError({ name }: OwnContainer, addresses: readonly string[]): UserError {
   const networks = Object.values(networkInterfaces()).flatMap((all) => all ?? []);
   const own = networks.flatMap(({ cidr }) => cidr ?? []).join(', ');
   return new UserError({
@@ -55,7 +55,7 @@ function outOfReach({ name }: OwnContainer, addresses: readonly string[]): UserE
 }
 
 /** Without a local interface in the pod's subnet, a firewall or other host might respond. */
-function isOnBridgeHere(address: string): boolean {
+function isOnLocalSubnet(address: string): boolean {
   const pod = parseSubnet(`${address}/32`);
   return Object.values(networkInterfaces())
     .flat()
@@ -66,7 +66,7 @@ function isOnBridgeHere(address: string): boolean {
 }
 
 /** A refused connection also proves that the pod is reachable. */
-function isReached(address: string, timeout: number): Promise<boolean> {
+function isReachable(address: string, timeout: number): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ host: address, port: CLIENT_PORT, timeout });
     const end = (isThere: boolean): void => {

@@ -5,7 +5,7 @@ import { LABEL } from './labels.ts';
 
 /** Two runs may remove the same leftovers concurrently, and a loaded engine is slow. */
 const IN_USE_MS_MAX = 60_000;
-const ROUND_MS = 200;
+const RETRY_DELAY_MS = 200;
 
 /** Removes all containers, networks and volumes of a run. Tolerates concurrent removal. */
 export async function removeRun(engine: Engine, runId: string): Promise<void> {
@@ -14,7 +14,7 @@ export async function removeRun(engine: Engine, runId: string): Promise<void> {
     const inUse = await removeRound(engine, runId);
     if (inUse === undefined) return;
     if (performance.now() > deadline) throw inUse;
-    await sleep(ROUND_MS);
+    await sleep(RETRY_DELAY_MS);
   }
 }
 
@@ -22,12 +22,12 @@ export async function removeRun(engine: Engine, runId: string): Promise<void> {
 async function removeRound({ docker }: Engine, runId: string): Promise<Error | undefined> {
   const filters = { label: [`${LABEL.run}=${runId}`] };
   const containers = await docker.listContainers({ all: true, filters });
-  const held = await each(containers, ({ Id }) =>
+  const held = await removeEach(containers, ({ Id }) =>
     docker.getContainer(Id).remove({ force: true, v: true }),
   );
   if (held !== undefined) return held;
   const networks = await docker.listNetworks({ filters });
-  const joined = await each(networks, async ({ Id }) => {
+  const joined = await removeEach(networks, async ({ Id }) => {
     const network = docker.getNetwork(Id);
     // If Gong ran in a container and was killed, that container is still connected.
     const { Containers: guests = {} } = await network.inspect();
@@ -38,11 +38,12 @@ async function removeRound({ docker }: Engine, runId: string): Promise<Error | u
   });
   const { Volumes: volumes } = await docker.listVolumes({ filters });
   return (
-    (await each(volumes, ({ Name }) => docker.getVolume(Name).remove({ force: true }))) ?? joined
+    (await removeEach(volumes, ({ Name }) => docker.getVolume(Name).remove({ force: true }))) ??
+    joined
   );
 }
 
-async function each<T>(
+async function removeEach<T>(
   all: readonly T[] | null,
   remove: (one: T) => Promise<unknown>,
 ): Promise<Error | undefined> {
@@ -51,7 +52,7 @@ async function each<T>(
       try {
         await remove(one);
       } catch (error) {
-        const status = statusOf(error);
+        const status = httpStatusOf(error);
         if (status === 404) return undefined;
         // Another process is removing the resource, or the resource is still in use.
         if (error instanceof Error && (status === 409 || status === 403)) return error;
@@ -63,6 +64,6 @@ async function each<T>(
   return errors.find((error) => error !== undefined);
 }
 
-function statusOf(error: unknown): unknown {
+function httpStatusOf(error: unknown): unknown {
   return error instanceof Error && 'statusCode' in error ? error.statusCode : undefined;
 }

@@ -35,66 +35,69 @@ describe.skipIf(!hasEngine)('resource limits in containers', () => {
     resources = defined(cluster.resources, 'the cluster was launched with resource faults');
     processes = defined(cluster.processes, 'the cluster has process control');
     cluster.onUnexpectedExit((exit) => exits.push(exit));
-    await vi.waitFor(() => ask('/status'), 30_000);
+    await vi.waitFor(() => requestNode('/status'), 30_000);
   });
   afterAll(async () => {
     await cluster[Symbol.asyncDispose]();
     rmSync(logDir, { recursive: true, force: true });
   });
 
-  async function ask(path: string): Promise<FakeStatus> {
-    const answer = await fetch(cluster.url(n1) + path, { signal: AbortSignal.timeout(60_000) });
-    return (await answer.json()) as FakeStatus;
+  async function requestNode(path: string): Promise<FakeStatus> {
+    const response = await fetch(cluster.url(n1) + path, { signal: AbortSignal.timeout(60_000) });
+    return (await response.json()) as FakeStatus;
   }
 
-  function seenOf(fault: SeenFault, moment: Moment, node: NodeId = n1): ShortageLook {
-    const look = fault.seen.findLast((one): one is ShortageLook => {
+  function lastObservation(fault: SeenFault, moment: Moment, node: NodeId = n1): ShortageLook {
+    const observation = fault.seen.findLast((one): one is ShortageLook => {
       return one.type === 'shortage' && one.node === node && one.moment === moment;
     });
-    return defined(look, `the node was probed at moment ${moment}`);
+    return defined(observation, `the node was probed at moment ${moment}`);
   }
 
   test('a node limited to 5 % of a core is throttled until the heal', async () => {
     const fault = await resources.limitCpu([n1], 0.05);
-    const begunMs = performance.now();
-    await ask('/work?ms=100');
+    const startedMs = performance.now();
+    await requestNode('/work?ms=100');
     // 100 ms of CPU time at 5 % takes 2 s on any machine; assert half of that.
-    expect(performance.now() - begunMs).toBeGreaterThan(1_000);
+    expect(performance.now() - startedMs).toBeGreaterThan(1_000);
     await fault.look?.();
     await fault[Symbol.asyncDispose]();
-    const throttledNs = seenOf(fault, 'in-force').throttledNs;
-    expect(throttledNs).toBeGreaterThan(seenOf(fault, 'before').throttledNs + 500_000_000);
-    const healedNs = seenOf(fault, 'healed').throttledNs;
-    await ask('/work?ms=300');
+    const throttledNs = lastObservation(fault, 'in-force').throttledNs;
+    expect(throttledNs).toBeGreaterThan(lastObservation(fault, 'before').throttledNs + 500_000_000);
+    const healedNs = lastObservation(fault, 'healed').throttledNs;
+    await requestNode('/work?ms=300');
     const next = await resources.limitCpu([n1], 1);
-    expect(seenOf(next, 'before').throttledNs).toBe(healedNs);
+    expect(lastObservation(next, 'before').throttledNs).toBe(healedNs);
     await resources.healAll();
   });
 
   test('a node that exceeds its memory limit is killed, and is restarted by the heal', async () => {
-    const { starts } = await ask('/status');
+    const { starts } = await requestNode('/status');
     const pid = processes.pid(n1);
     const fault = await resources.limitMemory([n1], 8 * MIB);
-    expect(seenOf(fault, 'before')).toMatchObject({ memoryLeftBytes: null, isKilled: false });
+    expect(lastObservation(fault, 'before')).toMatchObject({
+      memoryLeftBytes: null,
+      isKilled: false,
+    });
     await fault.look?.();
     // More may be left, because the kernel cannot reclaim everything and the node frees memory.
-    expect(seenOf(fault, 'in-force').memoryLeftBytes).toBeLessThan(16 * MIB);
-    await expect(ask(`/grow?bytes=${64 * MIB}`)).rejects.toThrow();
+    expect(lastObservation(fault, 'in-force').memoryLeftBytes).toBeLessThan(16 * MIB);
+    await expect(requestNode(`/grow?bytes=${64 * MIB}`)).rejects.toThrow();
     await vi.waitFor(() => expect(processes.pid(n1)).toBeUndefined(), 30_000);
     await fault.look?.();
-    expect(seenOf(fault, 'in-force').isKilled).toBe(true);
+    expect(lastObservation(fault, 'in-force').isKilled).toBe(true);
     await fault[Symbol.asyncDispose]();
     expect(processes.pid(n1)).not.toBe(pid);
-    const status = await vi.waitFor(() => ask(`/grow?bytes=${64 * MIB}`), 30_000);
+    const status = await vi.waitFor(() => requestNode(`/grow?bytes=${64 * MIB}`), 30_000);
     expect(status.starts).toBe(starts + 1);
     expect(exits).toEqual([]);
   });
 
   test('a node that exits on its own during a memory fault is reported as crashed', async () => {
     await using fault = await resources.limitMemory([n1], 64 * MIB);
-    await expect(ask('/exit')).rejects.toThrow();
-    const told = { node: n1, code: 3, signal: null };
-    await vi.waitFor(() => expect(exits).toMatchObject([told]), 30_000);
+    await expect(requestNode('/exit')).rejects.toThrow();
+    const expectedExit = { node: n1, code: 3, signal: null };
+    await vi.waitFor(() => expect(exits).toMatchObject([expectedExit]), 30_000);
     expect(fault.seen).toHaveLength(1);
   });
 });

@@ -29,7 +29,7 @@ export const RESOURCE_FEATURE: PodFeature = {
 };
 
 /** The resources that an active fault leaves to a node. */
-interface Limit {
+interface ResourceLimit {
   readonly cores?: number;
   readonly memoryBytes?: number;
 }
@@ -39,7 +39,7 @@ class PodResources implements ResourceControl {
   readonly #memoryTotalBytes: number;
   readonly #faults: SeenFaults;
   /** The per-node limits of each active fault. */
-  readonly #limits = new Set<Map<NodeId, Limit>>();
+  readonly #limits = new Set<Map<NodeId, ResourceLimit>>();
 
   constructor(pods: Pods, memoryTotalBytes: number) {
     this.#pods = pods;
@@ -54,7 +54,7 @@ class PodResources implements ResourceControl {
     };
     return this.#faults.begin({
       nodes,
-      look: (node, moment) => this.#look(node, moment, false),
+      look: (node, moment) => this.#probe(node, moment, false),
       act: () => {
         this.#limits.add(limits);
         return setAll();
@@ -67,36 +67,36 @@ class PodResources implements ResourceControl {
   }
 
   limitMemory(nodes: readonly NodeId[], spareBytes: number): Promise<SeenFault> {
-    const limits = new Map<NodeId, Limit>();
+    const limits = new Map<NodeId, ResourceLimit>();
     const killed = new Set<NodeId>();
-    const excuses = new DisposableStack();
+    const allowances = new DisposableStack();
     return this.#faults.begin({
       nodes,
       look: async (node, moment) => {
         if (moment === 'in-force') await this.#tighten(node, spareBytes, limits);
-        return this.#look(node, moment, killed.has(node));
+        return this.#probe(node, moment, killed.has(node));
       },
       act: async () => {
         for (const node of nodes) {
           // The OOM killer sends SIGKILL. Any other exit has a different cause.
-          const isOfFault = ({ signal }: { readonly signal: string | null }): boolean => {
+          const isCausedByFault = ({ signal }: { readonly signal: string | null }): boolean => {
             if (signal === 'SIGKILL') killed.add(node);
             return signal === 'SIGKILL';
           };
-          excuses.use(this.#pods.excuseExits(node, isOfFault));
+          allowances.use(this.#pods.excuseExits(node, isCausedByFault));
         }
         this.#limits.add(limits);
-        await allEnded(nodes.map((node) => this.#squeeze(node, spareBytes, limits)));
+        await allEnded(nodes.map((node) => this.#limitToUsage(node, spareBytes, limits)));
       },
       heal: async () => {
         this.#limits.delete(limits);
         await allEnded(
           nodes.map(async (node) => {
-            await this.#setMemory(node, this.#least(node, 'memoryBytes'));
-            await this.#startAgain(node, killed);
+            await this.#setMemory(node, this.#strictestLimit(node, 'memoryBytes'));
+            await this.#restartIfKilled(node, killed);
           }),
         );
-        excuses.dispose();
+        allowances.dispose();
       },
     });
   }
@@ -106,7 +106,7 @@ class PodResources implements ResourceControl {
   }
 
   async #setCpu(node: NodeId): Promise<void> {
-    const cores = this.#least(node, 'cores');
+    const cores = this.#strictestLimit(node, 'cores');
     const CpuQuota = cores === undefined ? -1 : Math.round(cores * CPU_PERIOD_US);
     await this.#pods.pod(node).container.update({ CpuPeriod: CPU_PERIOD_US, CpuQuota });
   }
@@ -117,25 +117,33 @@ class PodResources implements ResourceControl {
   }
 
   /** Returns the strictest active limit on a node. */
-  #least(node: NodeId, what: keyof Limit): number | undefined {
+  #strictestLimit(node: NodeId, what: keyof ResourceLimit): number | undefined {
     const all = [...this.#limits].flatMap((limits) => limits.get(node)?.[what] ?? []);
     return all.length === 0 ? undefined : Math.min(...all);
   }
 
   /** Lowers the limit again after the node has freed memory, for example by garbage collection. */
-  async #tighten(node: NodeId, spareBytes: number, limits: Map<NodeId, Limit>): Promise<void> {
+  async #tighten(
+    node: NodeId,
+    spareBytes: number,
+    limits: Map<NodeId, ResourceLimit>,
+  ): Promise<void> {
     const { leftBytes } = await this.#usage(node);
     if (leftBytes === null || leftBytes <= spareBytes + MEMORY_SLACK_BYTES) return;
-    await this.#squeeze(node, spareBytes, limits);
+    await this.#limitToUsage(node, spareBytes, limits);
   }
 
-  async #squeeze(node: NodeId, spareBytes: number, limits: Map<NodeId, Limit>): Promise<void> {
+  async #limitToUsage(
+    node: NodeId,
+    spareBytes: number,
+    limits: Map<NodeId, ResourceLimit>,
+  ): Promise<void> {
     for (let tries = 1; ; tries++) {
       const { neededBytes } = await this.#usage(node);
       const wantedBytes = neededBytes + spareBytes + (tries - 1) * MEMORY_STEP_BYTES;
       limits.set(node, { memoryBytes: Math.max(MEMORY_BYTES_MIN, wantedBytes) });
       try {
-        await this.#setMemory(node, this.#least(node, 'memoryBytes'));
+        await this.#setMemory(node, this.#strictestLimit(node, 'memoryBytes'));
         return;
       } catch (error) {
         // The kernel could not reclaim enough memory for this limit.
@@ -145,7 +153,7 @@ class PodResources implements ResourceControl {
   }
 
   /** Restarts a node that the OOM killer ended, but not one that another fault stopped. */
-  async #startAgain(node: NodeId, killed: Set<NodeId>): Promise<void> {
+  async #restartIfKilled(node: NodeId, killed: Set<NodeId>): Promise<void> {
     const { processes } = this.#pods;
     const { State } = await this.#pods.pod(node).container.inspect();
     if (State.Running || (processes.pid(node) === undefined && !killed.has(node))) return;
@@ -155,7 +163,7 @@ class PodResources implements ResourceControl {
     await processes.start(node);
   }
 
-  async #look(node: NodeId, moment: Moment, isKilled: boolean): Promise<ShortageLook> {
+  async #probe(node: NodeId, moment: Moment, isKilled: boolean): Promise<ShortageLook> {
     const { throttledNs, leftBytes } = await this.#usage(node);
     return { type: 'shortage', node, moment, throttledNs, memoryLeftBytes: leftBytes, isKilled };
   }
@@ -166,10 +174,10 @@ class PodResources implements ResourceControl {
     const memory: Partial<Dockerode.MemoryStats> = stats.memory_stats;
     const cpu: Partial<Dockerode.CPUStats> = stats.cpu_stats;
     const { usage = 0, limit = this.#memoryTotalBytes } = memory;
-    const figures: Readonly<Record<string, number>> = { ...memory.stats };
+    const counters: Readonly<Record<string, number>> = { ...memory.stats };
     const fileBytes =
-      (figures['total_active_file'] ?? figures['active_file'] ?? 0) +
-      (figures['total_inactive_file'] ?? figures['inactive_file'] ?? 0);
+      (counters['total_active_file'] ?? counters['active_file'] ?? 0) +
+      (counters['total_inactive_file'] ?? counters['inactive_file'] ?? 0);
     return {
       throttledNs: cpu.throttling_data?.throttled_time ?? 0,
       neededBytes: usage - fileBytes,

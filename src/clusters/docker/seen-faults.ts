@@ -14,16 +14,16 @@ export interface SeenFaultParts {
 /** Runs faults whose affected nodes are probed before, during and after the fault. */
 export class SeenFaults {
   readonly #pods: Pods;
-  readonly #inForce = new Set<AsyncDisposable>();
+  readonly #activeFaults = new Set<AsyncDisposable>();
 
   constructor(pods: Pods) {
     this.#pods = pods;
   }
 
-  async begin({ nodes, act, heal, ...parts }: SeenFaultParts): Promise<SeenFault> {
+  async begin({ nodes, act, heal, ...options }: SeenFaultParts): Promise<SeenFault> {
     const seen: NodeLook[] = [];
-    const look = async (moment: Moment): Promise<void> => {
-      seen.push(...(await allEnded(nodes.map((node) => parts.look(node, moment)))));
+    const observation = async (moment: Moment): Promise<void> => {
+      seen.push(...(await allEnded(nodes.map((node) => options.look(node, moment)))));
     };
     let ending: Promise<void> | undefined;
     const end = async (): Promise<void> => {
@@ -31,9 +31,9 @@ export class SeenFaults {
         // A cluster that is shutting down has nothing left to heal.
         if (!this.#pods.isEnding) {
           await heal();
-          await look('healed');
+          await observation('healed');
         }
-        this.#inForce.delete(fault);
+        this.#activeFaults.delete(fault);
       } catch (error) {
         // Let the next disposal retry the heal.
         ending = undefined;
@@ -42,13 +42,13 @@ export class SeenFaults {
     };
     const fault: SeenFault = {
       seen,
-      look: () => look('in-force'),
+      look: () => observation('in-force'),
       [Symbol.asyncDispose]: () => (ending ??= end()),
     };
-    await look('before');
+    await observation('before');
     await using undoing = new AsyncDisposableStack();
     undoing.use(fault);
-    this.#inForce.add(fault);
+    this.#activeFaults.add(fault);
     await act();
     // From here on, the caller is responsible for healing the fault.
     undoing.move();
@@ -56,6 +56,6 @@ export class SeenFaults {
   }
 
   async healAll(): Promise<void> {
-    for (const fault of this.#inForce) await fault[Symbol.asyncDispose]();
+    for (const fault of this.#activeFaults) await fault[Symbol.asyncDispose]();
   }
 }

@@ -12,7 +12,7 @@ export interface Subnet {
 const TEST_RANGE: Subnet = { first: 0xc6_12_00_00, prefix: 15 };
 /** A /24 subnet has room for about 250 pods. */
 const PREFIX = 24;
-const CHOICES = 2 ** (PREFIX - TEST_RANGE.prefix);
+const SUBNET_COUNT = 2 ** (PREFIX - TEST_RANGE.prefix);
 
 /** Returns undefined unless the text is an IPv4 subnet in CIDR notation. */
 export function parseSubnet(text: string): Subnet | undefined {
@@ -23,7 +23,7 @@ export function parseSubnet(text: string): Subnet | undefined {
   if (prefix === undefined || prefix > 32 || [a, b, c, d].some((byte) => byte > 255)) {
     return undefined;
   }
-  return { first: floor(((a * 256 + b) * 256 + c) * 256 + d, prefix), prefix };
+  return { first: networkAddress(((a * 256 + b) * 256 + c) * 256 + d, prefix), prefix };
 }
 
 export function formatSubnet(subnet: Subnet): string {
@@ -38,7 +38,7 @@ export function addressIn({ first }: Subnet, index: number): string {
 
 export function overlap(one: Subnet, other: Subnet): boolean {
   const prefix = Math.min(one.prefix, other.prefix);
-  return floor(one.first, prefix) === floor(other.first, prefix);
+  return networkAddress(one.first, prefix) === networkAddress(other.first, prefix);
 }
 
 /**
@@ -46,8 +46,8 @@ export function overlap(one: Subnet, other: Subnet): boolean {
  * that start concurrently rarely choose the same subnet.
  */
 export function freeSubnets(taken: readonly Subnet[], start: number): readonly Subnet[] {
-  return Array.from({ length: CHOICES }, (_, i) => ({
-    first: TEST_RANGE.first + ((start + i) % CHOICES) * 2 ** (32 - PREFIX),
+  return Array.from({ length: SUBNET_COUNT }, (_, i) => ({
+    first: TEST_RANGE.first + ((start + i) % SUBNET_COUNT) * 2 ** (32 - PREFIX),
     prefix: PREFIX,
   })).filter((subnet) => !taken.some((other) => overlap(subnet, other)));
 }
@@ -72,7 +72,7 @@ export function parseRoutes(table: string): readonly Subnet[] {
       const [destination, mask] = [fields[1], fields[7]].map(fromLittleEndian);
       if (destination === undefined || mask === undefined || mask === 0) return [];
       const prefix = 32 - Math.round(Math.log2(2 ** 32 - mask));
-      return [{ first: floor(destination, prefix), prefix }];
+      return [{ first: networkAddress(destination, prefix), prefix }];
     });
 }
 
@@ -81,7 +81,7 @@ function fromLittleEndian(hex: string | undefined): number | undefined {
   return Buffer.from(hex, 'hex').readUInt32LE();
 }
 
-function floor(address: number, prefix: number): number {
+function networkAddress(address: number, prefix: number): number {
   const size = 2 ** (32 - prefix);
   return Math.floor(address / size) * size;
 }

@@ -26,17 +26,20 @@ const PORTS = `${PEER_PORT},${CLIENT_PORT},${PROBE_PORT}`;
  * Returns a pod's initial `iptables-restore --noflush` input. The rules redirect connections to
  * peer ports to the agent's proxies, and create chains that count dropped packets.
  */
-export function firstRules(node: NodeId, places: readonly Place[]): string {
-  const others = places.filter((place) => place.node !== node);
-  const redirects = places.flatMap((place, i) =>
-    place.node === node
+export function firstRules(node: NodeId, pods: readonly Place[]): string {
+  const others = pods.filter((pod) => pod.node !== node);
+  const redirects = pods.flatMap((pod, i) =>
+    pod.node === node
       ? []
       : [
-          `-A OUTPUT -d ${place.address} -p tcp --dport ${PEER_PORT} ` +
+          `-A OUTPUT -d ${pod.address} -p tcp --dport ${PEER_PORT} ` +
             `-m owner ! --uid-owner ${AGENT_UID} -j REDIRECT --to-ports ${proxyPort(i)}`,
         ],
   );
-  const counters = others.flatMap((place) => [lostTo(place.node), lostFrom(place.node)]);
+  const counters = others.flatMap((pod) => [
+    inboundDropChain(pod.node),
+    responseDropChain(pod.node),
+  ]);
   return lines(
     '*nat',
     ':OUTPUT ACCEPT [0:0]',
@@ -57,13 +60,13 @@ export function firstRules(node: NodeId, places: readonly Place[]): string {
  */
 export function wireRules(
   node: NodeId,
-  places: readonly Place[],
+  pods: readonly Place[],
   wires: readonly WireState[],
 ): string {
   const state = (from: NodeId, to: NodeId): WireState | undefined =>
     wires.find((wire) => wire.from === from && wire.to === to);
-  const rules = places
-    .filter((place) => place.node !== node)
+  const rules = pods
+    .filter((pod) => pod.node !== node)
     .flatMap(({ node: other, address }) => {
       const [inward, outward] = [state(other, node), state(node, other)];
       const from = `-A GONG -s ${address}`;
@@ -78,10 +81,14 @@ export function wireRules(
           ? [`${from} -p tcp -m multiport --sports ${PORTS} -j DROP`]
           : []),
         ...(inward !== undefined && inward.loss > 0
-          ? [`${from} -p tcp --dport ${PEER_PORT} ${lose(inward.loss)} -j ${lostTo(other)}`]
+          ? [
+              `${from} -p tcp --dport ${PEER_PORT} ${lose(inward.loss)} -j ${inboundDropChain(other)}`,
+            ]
           : []),
         ...(outward !== undefined && outward.loss > 0
-          ? [`${from} -p tcp --sport ${PEER_PORT} ${lose(outward.loss)} -j ${lostFrom(other)}`]
+          ? [
+              `${from} -p tcp --sport ${PEER_PORT} ${lose(outward.loss)} -j ${responseDropChain(other)}`,
+            ]
           : []),
       ];
     });
@@ -94,18 +101,18 @@ export function wireRules(
  * @param end - the end of the link whose pod produced the output
  */
 export function lostPackets(saved: string, { from, to }: Link, end: 'to' | 'from'): number {
-  const chain = end === 'to' ? lostTo(from) : lostFrom(to);
+  const chain = end === 'to' ? inboundDropChain(from) : responseDropChain(to);
   const match = new RegExp(`^\\[(\\d+):\\d+\\] -A ${chain} -j DROP$`, 'm').exec(saved);
   return Number(match?.[1] ?? 0);
 }
 
 /** The chain that counts drops on connections that `other` opened to this node. */
-function lostTo(other: NodeId): string {
+function inboundDropChain(other: NodeId): string {
   return `GONG-${other}-DIALS`;
 }
 
 /** The chain that counts drops on connections that this node opened to `other`. */
-function lostFrom(other: NodeId): string {
+function responseDropChain(other: NodeId): string {
   return `GONG-${other}-ANSWERS`;
 }
 

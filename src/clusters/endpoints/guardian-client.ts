@@ -9,15 +9,15 @@ const READY_LIMIT_MS = 20_000;
 /** Killing the watchdog leaks the scripts' background processes, so it is a last resort. */
 const RELEASE_LIMIT_MS = 20_000;
 /** The watchdog enforces the script timeout. If it overruns by this much, it counts as hung. */
-const ANSWER_GRACE_MS = 20_000;
+const RESPONSE_GRACE_MS = 20_000;
 
 /** The watchdog exited or hung, and its running script was killed. */
 export class GuardianLost extends Error {
   override readonly name = 'WatchdogLostError';
 }
 
-interface Pending {
-  readonly answer: PromiseWithResolvers<ScriptEnd>;
+interface PendingCall {
+  readonly response: PromiseWithResolvers<ScriptEnd>;
   pid?: number;
 }
 
@@ -25,20 +25,20 @@ interface Pending {
 export class GuardianClient {
   readonly #child: ChildProcess;
   readonly #limitMs: number;
-  readonly #pending = new Map<number, Pending>();
+  readonly #pending = new Map<number, PendingCall>();
   readonly #ready = Promise.withResolvers<void>();
   readonly #exited = Promise.withResolvers<void>();
   #nextId = 1;
   #isLost = false;
 
-  private constructor(parts: GuardianParts) {
-    this.#limitMs = parts.limitMs;
-    const log = openSync(parts.logFile, 'a');
+  private constructor(options: GuardianParts) {
+    this.#limitMs = options.limitMs;
+    const log = openSync(options.logFile, 'a');
     try {
       // A detached session keeps Ctrl-C from reaching the watchdog and its scripts.
       this.#child = spawn(
         process.execPath,
-        [fileURLToPath(new URL('./hook-watchdog.ts', import.meta.url)), JSON.stringify(parts)],
+        [fileURLToPath(new URL('./hook-watchdog.ts', import.meta.url)), JSON.stringify(options)],
         { detached: true, stdio: ['ignore', log, log, 'ipc'] },
       );
     } finally {
@@ -48,7 +48,7 @@ export class GuardianClient {
       // The watchdog is the same version of Gong, so its messages need no validation.
       this.#receive(message as FromGuardian);
     });
-    this.#child.on('error', (error) => this.#lose(error.message));
+    this.#child.on('error', (error) => this.#markLost(error.message));
     this.#child.on('exit', (code, signal) => {
       this.#exited.resolve();
       const why =
@@ -56,16 +56,16 @@ export class GuardianClient {
           ? `the watchdog exited with code ${code}`
           : `the watchdog was killed by ${signal}`;
       // Messages, especially a script's pid, may arrive after the exit event.
-      if (this.#child.connected) this.#child.once('disconnect', () => this.#lose(why));
-      else this.#lose(why);
+      if (this.#child.connected) this.#child.once('disconnect', () => this.#markLost(why));
+      else this.#markLost(why);
     });
     this.#ready.promise.catch(() => {}); // `start` handles the rejection.
   }
 
   /** Resolves when the watchdog is ready. @throws WatchdogLostError */
-  static async start(parts: GuardianParts): Promise<GuardianClient> {
-    const client = new GuardianClient(parts);
-    await client.#within(client.#ready.promise, READY_LIMIT_MS);
+  static async start(options: GuardianParts): Promise<GuardianClient> {
+    const client = new GuardianClient(options);
+    await client.#withTimeout(client.#ready.promise, READY_LIMIT_MS);
     return client;
   }
 
@@ -80,16 +80,16 @@ export class GuardianClient {
   /** @throws WatchdogLostError */
   async call(request: {
     readonly script: string;
-    readonly words: readonly string[];
+    readonly args: readonly string[];
     readonly env: Readonly<Record<string, string>>;
   }): Promise<ScriptEnd> {
     if (this.#isLost) throw new GuardianLost('the watchdog has already exited');
     const id = this.#nextId++;
-    const pending: Pending = { answer: Promise.withResolvers<ScriptEnd>() };
+    const pending: PendingCall = { response: Promise.withResolvers<ScriptEnd>() };
     this.#pending.set(id, pending);
     this.#send({ type: 'call', id, ...request });
     try {
-      return await this.#within(pending.answer.promise, this.#limitMs + ANSWER_GRACE_MS);
+      return await this.#withTimeout(pending.response.promise, this.#limitMs + RESPONSE_GRACE_MS);
     } finally {
       this.#pending.delete(id);
     }
@@ -125,17 +125,17 @@ export class GuardianClient {
         break;
       }
       case 'ended':
-        this.#pending.get(message.id)?.answer.resolve(message.end);
+        this.#pending.get(message.id)?.response.resolve(message.end);
         break;
       default:
         assertNever(message);
     }
   }
 
-  async #within<T>(promise: Promise<T>, limitMs: number): Promise<T> {
+  async #withTimeout<T>(promise: Promise<T>, limitMs: number): Promise<T> {
     const timer = setTimeout(() => {
       this.#child.kill('SIGKILL');
-      this.#lose(`the watchdog did not respond within ${limitMs / 1000} s`);
+      this.#markLost(`the watchdog did not respond within ${limitMs / 1000} s`);
     }, limitMs);
     try {
       return await promise;
@@ -144,15 +144,15 @@ export class GuardianClient {
     }
   }
 
-  #lose(why: string): void {
+  #markLost(why: string): void {
     if (this.#isLost) return;
     this.#isLost = true;
     const error = new GuardianLost(why);
     this.#ready.reject(error);
-    for (const { answer, pid } of this.#pending.values()) {
+    for (const { response, pid } of this.#pending.values()) {
       // Without the watchdog, nothing would enforce the script's timeout.
       killGroup(pid);
-      answer.reject(error);
+      response.reject(error);
     }
   }
 }

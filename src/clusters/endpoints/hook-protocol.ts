@@ -16,7 +16,7 @@ export type ToGuardian =
       readonly type: 'call';
       readonly id: number;
       readonly script: string;
-      readonly words: readonly string[];
+      readonly args: readonly string[];
       readonly env: Readonly<Record<string, string>>;
     }
   /** Kills the running script. Its call gets a normal `ended` response. */

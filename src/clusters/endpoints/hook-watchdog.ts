@@ -7,11 +7,11 @@ import type { FromGuardian, GuardianParts, ToGuardian } from './hook-protocol.ts
 import { callScript, isGroupAlive, killGroup, type ScriptCall } from './script-call.ts';
 
 // The parent is the same version of Gong, so its input needs no validation.
-const parts = JSON.parse(process.argv[2] ?? '') as GuardianParts;
+const options = JSON.parse(process.argv[2] ?? '') as GuardianParts;
 let current: ScriptCall | undefined;
 let isEnding = false;
 /** Process groups in which scripts left background processes. They are killed at exit. */
-const left = new Set<number>();
+const backgroundGroups = new Set<number>();
 
 /** Resolves once the message is in the IPC channel. Never resolves if Gong has exited. */
 function send(message: FromGuardian): Promise<void> {
@@ -25,12 +25,12 @@ function send(message: FromGuardian): Promise<void> {
 }
 
 async function call(message: Extract<ToGuardian, { type: 'call' }>): Promise<void> {
-  const { id, script, words, env } = message;
-  const { limitMs, logFile } = parts;
+  const { id, script, args, env } = message;
+  const { limitMs, logFile } = options;
   const running = callScript({
     script,
-    words,
-    env: { ...parts.env, ...env },
+    args,
+    env: { ...options.env, ...env },
     limitMs,
     logFile,
     announce: (pid) => send({ type: 'called', id, pid }),
@@ -38,16 +38,16 @@ async function call(message: Extract<ToGuardian, { type: 'call' }>): Promise<voi
   current = running;
   const end = await running.ended;
   if (current === running) current = undefined;
-  keep(running);
+  trackBackgroundGroup(running);
   void send({ type: 'ended', id, end });
 }
 
-function keep({ pid }: ScriptCall): void {
-  if (pid !== undefined && isGroupAlive(pid)) left.add(pid);
+function trackBackgroundGroup({ pid }: ScriptCall): void {
+  if (pid !== undefined && isGroupAlive(pid)) backgroundGroups.add(pid);
 }
 
-function killLeft(): void {
-  for (const pid of left) killGroup(pid);
+function killBackgroundGroups(): void {
+  for (const pid of backgroundGroups) killGroup(pid);
 }
 
 /** Heals all scripts and exits. Called when Gong dies or this process gets a termination signal. */
@@ -57,14 +57,14 @@ async function heal(): Promise<void> {
   try {
     current?.kill();
     await current?.ended;
-    for (const script of parts.scripts) {
-      const { env, limitMs, logFile } = parts;
-      const healing = callScript({ script, words: ['heal'], env, limitMs, logFile });
+    for (const script of options.scripts) {
+      const { env, limitMs, logFile } = options;
+      const healing = callScript({ script, args: ['heal'], env, limitMs, logFile });
       await healing.ended;
-      keep(healing);
+      trackBackgroundGroup(healing);
     }
   } finally {
-    killLeft();
+    killBackgroundGroups();
     process.exit(0);
   }
 }
@@ -72,7 +72,7 @@ async function heal(): Promise<void> {
 /** Exits without healing, because Gong has already healed all faults. */
 function release(): void {
   isEnding = true;
-  killLeft();
+  killBackgroundGroups();
   process.exit(0);
 }
 

@@ -33,24 +33,24 @@ export interface HooksOptions {
 export class Hooks implements HookControl, AsyncDisposable {
   readonly #options: HooksOptions;
   readonly #env: Readonly<Record<string, string>>;
-  readonly #guardian: GuardianClient;
+  readonly #watchdog: GuardianClient;
   /** Process groups that scripts left running in the background after the watchdog was lost. */
-  readonly #left = new Set<number>();
-  #turn: Promise<unknown> = Promise.resolve();
+  readonly #backgroundGroups = new Set<number>();
+  #queueTail: Promise<unknown> = Promise.resolve();
   /** True if a final heal of all scripts has run since the last `start`. */
   #isHealed = false;
   /** Scripts that were started and have not been healed since. */
-  readonly #inForce = new Set<string>();
+  readonly #activeScripts = new Set<string>();
   #disposal: Promise<void> | undefined;
 
   private constructor(
     options: HooksOptions,
     env: Readonly<Record<string, string>>,
-    guardian: GuardianClient,
+    watchdog: GuardianClient,
   ) {
     this.#options = options;
     this.#env = env;
-    this.#guardian = guardian;
+    this.#watchdog = watchdog;
   }
 
   /** Starts the watchdog. @throws UserError (`infrastructure`, GONG-E153) */
@@ -62,39 +62,39 @@ export class Hooks implements HookControl, AsyncDisposable {
       GONG_SEED: seed,
     };
     const absolute = scripts.map((script) => path.resolve(script));
-    const parts = { scripts: absolute, env, limitMs: limitNs / 1e6, logFile };
+    const setup = { scripts: absolute, env, limitMs: limitNs / 1e6, logFile };
     try {
-      return new Hooks(options, env, await GuardianClient.start(parts));
+      return new Hooks(options, env, await GuardianClient.start(setup));
     } catch (error) {
-      throw lost(error, logFile);
+      throw watchdogLostError(error, logFile);
     }
   }
 
   get guardianPid(): number | undefined {
-    return this.#guardian.pid;
+    return this.#watchdog.pid;
   }
 
   /** The name of the active fault, such as `exec:./cut.sh`, or undefined if there is none. */
   get inForce(): string | undefined {
-    const scripts = [...this.#inForce];
+    const scripts = [...this.#activeScripts];
     return scripts.length === 0 ? undefined : `exec:${scripts.join(', ')}`;
   }
 
   async start(script: string, seed: string): Promise<HookedFault> {
     const { signal } = this.#options;
     this.#isHealed = false;
-    this.#inForce.add(script);
+    this.#activeScripts.add(script);
     let failure: UserError | undefined;
     const calls: HookCall[] = [];
     try {
-      const { call, end } = await this.#inTurn(() => this.#untilAborted(script, ['start', seed]));
+      const { call, end } = await this.#enqueue(() => this.#callAbortable(script, ['start', seed]));
       calls.push(call);
       // After an abort, a partly started fault is treated as active, so that it gets healed.
-      if (end.code !== 0 && !signal.aborted) failure = this.#failed(script, call, end);
+      if (end.code !== 0 && !signal.aborted) failure = this.#scriptError(script, call, end);
     } catch (error) {
-      failure = lost(error, this.#options.logFile);
+      failure = watchdogLostError(error, this.#options.logFile);
     }
-    if (failure !== undefined) throw await this.#healedAfter(script, failure);
+    if (failure !== undefined) throw await this.#healAfterFailure(script, failure);
     let healing: Promise<void> | undefined;
     return {
       calls,
@@ -129,20 +129,20 @@ export class Hooks implements HookControl, AsyncDisposable {
     try {
       if (!this.#isHealed) await this.healAll();
     } finally {
-      await this.#guardian.release();
-      for (const pid of this.#left) killGroup(pid);
+      await this.#watchdog.release();
+      for (const pid of this.#backgroundGroups) killGroup(pid);
     }
   }
 
   async #heal(script: string, calls: HookCall[] = []): Promise<void> {
-    const { call, end } = await this.#inTurn(() => this.#surely(script, ['heal']));
+    const { call, end } = await this.#enqueue(() => this.#callWithFallback(script, ['heal']));
     calls.push(call);
-    if (end.code !== 0) throw this.#failed(script, call, end);
-    this.#inForce.delete(script);
+    if (end.code !== 0) throw this.#scriptError(script, call, end);
+    this.#activeScripts.delete(script);
   }
 
   /** Heals after a failed `start`, and returns the error to report. */
-  async #healedAfter(script: string, failure: UserError): Promise<UserError> {
+  async #healAfterFailure(script: string, failure: UserError): Promise<UserError> {
     try {
       await this.#heal(script);
       return failure;
@@ -161,19 +161,19 @@ export class Hooks implements HookControl, AsyncDisposable {
   }
 
   /** Runs a script through the watchdog. @throws WatchdogLostError */
-  #guarded(script: string, words: readonly string[]): Promise<Called> {
-    return this.#timed(words, () =>
-      this.#guardian.call({ script: path.resolve(script), words, env: this.#env }),
+  #callViaWatchdog(script: string, args: readonly string[]): Promise<CompletedCall> {
+    return this.#timed(args, () =>
+      this.#watchdog.call({ script: path.resolve(script), args, env: this.#env }),
     );
   }
 
   /** Runs a script and kills it on abort. Outside the queue, this could kill another script. */
-  async #untilAborted(script: string, words: readonly string[]): Promise<Called> {
+  async #callAbortable(script: string, args: readonly string[]): Promise<CompletedCall> {
     const { signal } = this.#options;
-    const kill = (): void => this.#guardian.killCurrent();
+    const kill = (): void => this.#watchdog.killCurrent();
     signal.addEventListener('abort', kill, { once: true });
     try {
-      const called = this.#guarded(script, words);
+      const called = this.#callViaWatchdog(script, args);
       if (signal.aborted) kill();
       return await called;
     } finally {
@@ -182,35 +182,36 @@ export class Hooks implements HookControl, AsyncDisposable {
   }
 
   /** Runs a script through the watchdog, or directly if the watchdog is lost. Used for heals. */
-  async #surely(script: string, words: readonly string[]): Promise<Called> {
-    if (!this.#guardian.isLost) {
+  async #callWithFallback(script: string, args: readonly string[]): Promise<CompletedCall> {
+    if (!this.#watchdog.isLost) {
       try {
-        return await this.#guarded(script, words);
+        return await this.#callViaWatchdog(script, args);
       } catch (error) {
         if (!(error instanceof GuardianLost)) throw error;
       }
     }
     const { limitNs, logFile } = this.#options;
-    return this.#timed(words, async () => {
+    return this.#timed(args, async () => {
       const running = callScript({
         script: path.resolve(script),
-        words,
+        args,
         env: this.#env,
         limitMs: limitNs / 1e6,
         logFile,
       });
       const end = await running.ended;
-      if (running.pid !== undefined && isGroupAlive(running.pid)) this.#left.add(running.pid);
+      if (running.pid !== undefined && isGroupAlive(running.pid))
+        this.#backgroundGroups.add(running.pid);
       return end;
     });
   }
 
-  async #timed(words: readonly string[], act: () => Promise<ScriptEnd>): Promise<Called> {
+  async #timed(args: readonly string[], act: () => Promise<ScriptEnd>): Promise<CompletedCall> {
     const { clock } = this.#options;
     const startedNs = clock.now();
     const end = await act();
     const call: HookCall = {
-      words,
+      words: args,
       code: end.code ?? undefined,
       output: end.spawnError ?? end.output,
       startedNs,
@@ -219,27 +220,27 @@ export class Hooks implements HookControl, AsyncDisposable {
     return { call, end };
   }
 
-  #inTurn<T>(act: () => Promise<T>): Promise<T> {
-    const turn = this.#turn.then(act, act);
-    this.#turn = turn.catch(() => {});
+  #enqueue<T>(act: () => Promise<T>): Promise<T> {
+    const turn = this.#queueTail.then(act, act);
+    this.#queueTail = turn.catch(() => {});
     return turn;
   }
 
-  #failed(script: string, call: HookCall, end: ScriptEnd): UserError {
+  #scriptError(script: string, call: HookCall, end: ScriptEnd): UserError {
     const { limitNs, logFile } = this.#options;
-    const words = call.words.join(' ');
+    const args = call.words.join(' ');
     const isHeal = call.words[0] === 'heal';
     const limit = `${limitNs / 1e9} s`;
     return new UserError({
       kind: 'infrastructure',
       code: isHeal ? 'GONG-E152' : 'GONG-E151',
       what: end.isTimedOut
-        ? `fault script ${script} did not finish "${words}" within ${limit} and was killed`
-        : `fault script ${script} failed during "${words}": ${describeEnd(end)}`,
+        ? `fault script ${script} did not finish "${args}" within ${limit} and was killed`
+        : `fault script ${script} failed during "${args}": ${describeEnd(end)}`,
       why: lastLine(call.output) ?? 'the script printed no output',
       fix: isHeal
         ? `the fault may still be active: run ${script} heal manually and check why it fails`
-        : `run ${script} ${words} ` +
+        : `run ${script} ${args} ` +
           `manually${end.isTimedOut ? ', or pass a longer --hook-timeout' : ''}; Gong has ` +
           'already called heal',
       log: logFile,
@@ -247,12 +248,12 @@ export class Hooks implements HookControl, AsyncDisposable {
   }
 }
 
-interface Called {
+interface CompletedCall {
   readonly call: HookCall;
   readonly end: ScriptEnd;
 }
 
-function lost(cause: unknown, logFile: string): UserError {
+function watchdogLostError(cause: unknown, logFile: string): UserError {
   return new UserError({
     kind: 'infrastructure',
     code: 'GONG-E153',

@@ -10,7 +10,7 @@ test('a script starts only after its pid is announced, and runs with that pid', 
   const announced = Promise.withResolvers<void>();
   const call = callScript({
     script: '/bin/bash',
-    words: ['-c', 'echo "$$ $0 $1"; [ -e /dev/fd/3 ] && echo open', 'two words', ''],
+    args: ['-c', 'echo "$$ $0 $1"; [ -e /dev/fd/3 ] && echo open', 'two words', ''],
     env: {},
     limitMs: 60_000,
     logFile: path.join(directory, 'log'),

@@ -9,12 +9,12 @@ export const OUTPUT_BYTES_MAX: number = 64 * 1024;
 /** Output may still be in the pipe after the script has exited. */
 const DRAIN_MS = 200;
 /** Waits for a line on descriptor 3 and then execs the script. Exits if the descriptor closes. */
-const GATE = 'read -r _ <&3 && exec "$0" "$@" 3<&-';
+const START_GATE_SCRIPT = 'read -r _ <&3 && exec "$0" "$@" 3<&-';
 
 export interface ScriptRequest {
   readonly script: string;
   /** `['start', '4711']` or `['heal']`. */
-  readonly words: readonly string[];
+  readonly args: readonly string[];
   /** Variables to add to this process's environment. */
   readonly env: Readonly<Record<string, string>>;
   /** The timeout after which the script's process group is killed. */
@@ -52,20 +52,20 @@ export interface ScriptCall {
 /** Starts a script in its own process group. Never throws. */
 export function callScript(request: ScriptRequest): ScriptCall {
   try {
-    return begin(request);
+    return spawnScript(request);
   } catch (error) {
     // `spawn` throws some system errors and emits others as events.
     const spawnError = errorMessage(error);
     const end = { code: null, signal: null, isTimedOut: false, spawnError, output: '' };
-    note(request.logFile, request, end);
+    logCall(request.logFile, request, end);
     return { pid: undefined, ended: Promise.resolve(end), kill: () => {} };
   }
 }
 
-function begin(request: ScriptRequest): ScriptCall {
-  const { script, words, env, limitMs, logFile, announce = async () => {} } = request;
+function spawnScript(request: ScriptRequest): ScriptCall {
+  const { script, args, env, limitMs, logFile, announce = async () => {} } = request;
   accessSync(script, constants.X_OK);
-  const child = spawn('/bin/sh', ['-c', GATE, script, ...words], {
+  const child = spawn('/bin/sh', ['-c', START_GATE_SCRIPT, script, ...args], {
     detached: true,
     stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
     env: { ...process.env, ...env },
@@ -81,14 +81,14 @@ function begin(request: ScriptRequest): ScriptCall {
     isTimedOut = true;
     killGroup(pid);
   }, limitMs);
-  const ended = endOf(child).then((end): ScriptEnd => {
+  const ended = waitForExit(child).then((end): ScriptEnd => {
     clearTimeout(timer);
     // Background processes may hold the pipes open, which must not keep this process alive.
     for (const stream of [stdout, stderr]) {
       if (stream && 'unref' in stream && typeof stream.unref === 'function') stream.unref();
     }
     const result = { ...end, isTimedOut, output: output.text() };
-    note(logFile, request, result);
+    logCall(logFile, request, result);
     return result;
   });
   return { pid, ended, kill: () => killGroup(pid) };
@@ -101,7 +101,7 @@ function openGate({ stdio }: ChildProcess): void {
   gate.end('\n');
 }
 
-async function endOf(
+async function waitForExit(
   child: ChildProcess,
 ): Promise<Pick<ScriptEnd, 'code' | 'signal' | 'spawnError'>> {
   const { promise, resolve } = Promise.withResolvers<Pick<ScriptEnd, 'code' | 'signal'>>();
@@ -148,10 +148,10 @@ class BoundedText {
   }
 
   append(chunk: Buffer): void {
-    const kept = chunk.subarray(0, this.#bytesMax - this.#bytes);
-    if (kept.length === 0) return;
-    this.#chunks.push(Buffer.from(kept));
-    this.#bytes += kept.length;
+    const accepted = chunk.subarray(0, this.#bytesMax - this.#bytes);
+    if (accepted.length === 0) return;
+    this.#chunks.push(Buffer.from(accepted));
+    this.#bytes += accepted.length;
   }
 
   text(): string {
@@ -160,10 +160,10 @@ class BoundedText {
 }
 
 /** Appends a call to the log. Write errors are ignored, because they must not prevent a heal. */
-function note(logFile: string, { script, words }: ScriptRequest, end: ScriptEnd): void {
+function logCall(logFile: string, { script, args }: ScriptRequest, end: ScriptEnd): void {
   const { output } = end;
   const tail = output === '' || output.endsWith('\n') ? '' : '\n';
-  const line = `${new Date().toISOString()} ${script} ${words.join(' ')}: ${describeEnd(end)}\n`;
+  const line = `${new Date().toISOString()} ${script} ${args.join(' ')}: ${describeEnd(end)}\n`;
   try {
     appendFileSync(logFile, `${line}${output}${tail}`);
   } catch {

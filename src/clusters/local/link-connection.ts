@@ -17,13 +17,13 @@ export class LinkConnection {
   readonly #gate: LinkGate;
   readonly #target: LinkTarget;
   readonly #onGone: () => void;
-  readonly #down: Socket;
-  readonly #forth: Pipe;
-  #up: Socket | undefined;
-  #back: Pipe | undefined;
+  readonly #downstream: Socket;
+  readonly #requestPipe: Pipe;
+  #upstream: Socket | undefined;
+  #responsePipe: Pipe | undefined;
   /** True once a side was reset or unreachable, or a reset was requested. */
   #isBroken = false;
-  #isResetByOrder = false;
+  #isResetRequested = false;
   /** Pending while a reset is delayed by a slow link. */
   #timer: NodeJS.Timeout | undefined;
 
@@ -32,32 +32,32 @@ export class LinkConnection {
    * @param onGone - called once, after both sockets have closed
    */
   constructor(down: Socket, options: { gate: LinkGate; target: LinkTarget; onGone: () => void }) {
-    this.#down = down;
+    this.#downstream = down;
     this.#gate = options.gate;
     this.#target = options.target;
     this.#onGone = options.onGone;
     down.setNoDelay(true);
-    this.#forth = new Pipe(down, this.#gate, this.#gate.forth);
+    this.#requestPipe = new Pipe(down, this.#gate, this.#gate.forth);
     this.#watch(down);
     if (this.#gate.isOpen) this.#dial();
   }
 
   /** Called when the link is cut. */
   hold(): void {
-    this.#forth.hold();
-    this.#back?.hold();
+    this.#requestPipe.hold();
+    this.#responsePipe?.hold();
   }
 
   /** Called when the link is healed. Delivers everything that happened during the cut. */
   release(): void {
     if (this.#isBroken) {
       this.#end();
-    } else if (this.#up !== undefined) {
-      this.#forth.pump();
-      this.#back?.pump();
-    } else if (this.#forth.sourceHasEnded && this.#forth.isEmpty) {
+    } else if (this.#upstream !== undefined) {
+      this.#requestPipe.pump();
+      this.#responsePipe?.pump();
+    } else if (this.#requestPipe.sourceHasEnded && this.#requestPipe.isEmpty) {
       // The client connected and closed during the cut without sending data.
-      this.#down.end();
+      this.#downstream.end();
     } else {
       this.#dial();
     }
@@ -65,9 +65,9 @@ export class LinkConnection {
 
   /** Called when a delay or throttle is removed from the link. */
   hurry(): void {
-    this.#forth.hurry();
-    this.#back?.hurry();
-    if (this.#isBroken && this.#gate.isOpen) this.#endInTime();
+    this.#requestPipe.hurry();
+    this.#responsePipe?.hurry();
+    if (this.#isBroken && this.#gate.isOpen) this.#resetAfterDelay();
   }
 
   /**
@@ -78,7 +78,7 @@ export class LinkConnection {
   reset(): boolean {
     const wasBroken = this.#isBroken;
     this.#isBroken = true;
-    this.#isResetByOrder ||= !wasBroken;
+    this.#isResetRequested ||= !wasBroken;
     if (this.#gate.isOpen) this.#end();
     return this.#gate.isOpen && !wasBroken;
   }
@@ -86,26 +86,26 @@ export class LinkConnection {
   /** Resets both sides, even if the link is cut. */
   destroy(): void {
     this.#stopTimers();
-    this.#down.resetAndDestroy();
-    this.#up?.resetAndDestroy();
+    this.#downstream.resetAndDestroy();
+    this.#upstream?.resetAndDestroy();
   }
 
   /** Propagates a broken connection to both sides. */
   #end(): void {
-    if (this.#isResetByOrder) this.#gate.count('resets', 1);
-    this.#isResetByOrder = false;
+    if (this.#isResetRequested) this.#gate.count('resets', 1);
+    this.#isResetRequested = false;
     this.destroy();
   }
 
   #dial(): void {
     const up = connect({ ...this.#target, allowHalfOpen: true, noDelay: true });
-    this.#up = up;
-    this.#back = new Pipe(up, this.#gate, this.#gate.back);
-    this.#back.attach(this.#down);
+    this.#upstream = up;
+    this.#responsePipe = new Pipe(up, this.#gate, this.#gate.back);
+    this.#responsePipe.attach(this.#downstream);
     this.#watch(up);
     // Attach only now: a connecting socket would buffer bytes that a cut could not hold back.
     up.once('connect', () => {
-      this.#forth.attach(up);
+      this.#requestPipe.attach(up);
     });
   }
 
@@ -114,8 +114,11 @@ export class LinkConnection {
     socket.on('error', () => {});
     socket.on('close', (hadError) => {
       // The pipes have already forwarded a clean close, after the last byte.
-      if (hadError || !this.#hasEndedBothWays(socket)) this.#hasBroken();
-      if (this.#down.destroyed && (this.#up === undefined || this.#up.destroyed)) {
+      if (hadError || !this.#hasEndedBothWays(socket)) this.#handleBreak();
+      if (
+        this.#downstream.destroyed &&
+        (this.#upstream === undefined || this.#upstream.destroyed)
+      ) {
         this.#stopTimers();
         this.#onGone();
       }
@@ -123,20 +126,20 @@ export class LinkConnection {
   }
 
   #stopTimers(): void {
-    this.#forth.close();
-    this.#back?.close();
+    this.#requestPipe.close();
+    this.#responsePipe?.close();
     clearTimeout(this.#timer);
   }
 
   /** Handles an abrupt close. The other side is reset as soon as the link allows. */
-  #hasBroken(): void {
-    const isNews = !this.#isBroken;
+  #handleBreak(): void {
+    const isFirstBreak = !this.#isBroken;
     this.#isBroken = true;
-    if (isNews && this.#gate.isOpen) this.#endInTime();
+    if (isFirstBreak && this.#gate.isOpen) this.#resetAfterDelay();
   }
 
   /** Resets the connection after the link's maximum delay, so the reset never overtakes data. */
-  #endInTime(): void {
+  #resetAfterDelay(): void {
     clearTimeout(this.#timer);
     const dueMs = this.#gate.dueMsMax();
     if (dueMs === 0) {
@@ -152,9 +155,9 @@ export class LinkConnection {
   }
 
   #hasEndedBothWays(socket: Socket): boolean {
-    if (this.#back === undefined) return this.#forth.sourceHasEnded;
-    return socket === this.#down
-      ? this.#forth.sourceHasEnded && this.#back.sinkWasEnded
-      : this.#back.sourceHasEnded && this.#forth.sinkWasEnded;
+    if (this.#responsePipe === undefined) return this.#requestPipe.sourceHasEnded;
+    return socket === this.#downstream
+      ? this.#requestPipe.sourceHasEnded && this.#responsePipe.sinkWasEnded
+      : this.#responsePipe.sourceHasEnded && this.#requestPipe.sinkWasEnded;
   }
 }

@@ -44,10 +44,10 @@ async function openTable() {
 }
 
 /** Sends each message after the response to the previous one. */
-async function say(end: End, words: readonly Buffer[]): Promise<void> {
-  for (const word of words) {
+async function sendInOrder(end: End, messages: readonly Buffer[]): Promise<void> {
+  for (const message of messages) {
     const before = end.bytes;
-    end.socket.write(word);
+    end.socket.write(message);
     await until(() => expect(end.bytes > before || end.hasFin).toBe(true));
   }
 }
@@ -55,7 +55,7 @@ async function say(end: End, words: readonly Buffer[]): Promise<void> {
 test("a SOCKS connection to a node's advertised address uses the link from the caller to that node", async () => {
   const { table, server, port } = await openTable();
   const from = await dial(port);
-  await say(from, [GREETING, LOGIN, connectTo(192, 0, 2, 2)]);
+  await sendInOrder(from, [GREETING, LOGIN, connectTo(192, 0, 2, 2)]);
   expect(from.text).toBe(CONNECTED);
   from.socket.write('hello');
   await until(() => expect(server.ends[0]?.text).toBe('hello'));
@@ -69,7 +69,7 @@ test('a cut link accepts a SOCKS connection and holds its data until the heal', 
   const { table, server, port } = await openTable();
   table.cut(1, [{ from: n1, to: n2 }]);
   const from = await dial(port);
-  await say(from, [GREETING, LOGIN, connectTo(192, 0, 2, 2)]);
+  await sendInOrder(from, [GREETING, LOGIN, connectTo(192, 0, 2, 2)]);
   from.socket.write('hello');
   await letPassWhatCan();
   expect([from.text, server.ends.length]).toEqual([CONNECTED, 0]);
@@ -87,31 +87,31 @@ test.each<[string, readonly Buffer[], string]>([
   ],
   ['an unknown destination', [GREETING, LOGIN, connectTo(10, 0, 0, 1)], `${LOGGED_IN}\x05\x04`],
   ['another protocol', [Buffer.from('GET / HTTP/1.1\r\n\r\n')], ''],
-])('the SOCKS proxy rejects %s and closes the connection', async (_, words, answer) => {
+])('the SOCKS proxy rejects %s and closes the connection', async (_, messages, response) => {
   const { port } = await openTable();
   const from = await dial(port);
   const seen: Buffer[] = [];
   from.socket.on('data', (chunk: Buffer) => seen.push(chunk));
   const closed = once(from.socket, 'close');
-  await say(from, words);
+  await sendInOrder(from, messages);
   from.socket.end();
   await closed;
-  expect(Buffer.concat(seen).toString('latin1').startsWith(answer)).toBe(true);
-  expect(seen.length > 0).toBe(answer !== '');
+  expect(Buffer.concat(seen).toString('latin1').startsWith(response)).toBe(true);
+  expect(seen.length > 0).toBe(response !== '');
 });
 
 test('each SOCKS message is parsed only once its last byte has arrived', () => {
   const name = Buffer.from([5, 1, 0, 3, 2, 110, 50, 9, 76]);
-  const parts = [
+  const options = [
     [GREETING, readSocksGreeting, { knowsLogin: true, bytes: 4 }],
     [LOGIN, readSocksLogin, { user: 'n1', bytes: 9 }],
     [connectTo(192, 0, 2, 2), readSocksRequest, { host: '192.0.2.2', bytes: 10 }],
     [name, readSocksRequest, { host: 'n2', bytes: 9 }],
   ] as const;
-  for (const [whole, read, meaning] of parts) {
-    for (let bytes = 0; bytes < whole.length; bytes++) {
-      expect(read(whole.subarray(0, bytes)), `${bytes} of ${whole.length}`).toBeUndefined();
+  for (const [message, read, meaning] of options) {
+    for (let bytes = 0; bytes < message.length; bytes++) {
+      expect(read(message.subarray(0, bytes)), `${bytes} of ${message.length}`).toBeUndefined();
     }
-    expect(read(Buffer.concat([whole, Buffer.from('more')]))).toEqual(meaning);
+    expect(read(Buffer.concat([message, Buffer.from('more')]))).toEqual(meaning);
   }
 });

@@ -15,17 +15,17 @@ const HANDSHAKE_BYTES_MAX = 1024;
  */
 export class LinkDialer implements Disposable {
   readonly #server: Server;
-  readonly #greeting = new Set<Socket>();
+  readonly #handshaking = new Set<Socket>();
 
   private constructor(spec: DialerSpec, take: (link: Link, socket: Socket) => void) {
     const nodes = new Map(spec.hosts.map(({ host, node }) => [host, node]));
     this.#server = createServer({ allowHalfOpen: true }, (socket) => {
-      this.#greeting.add(socket);
-      const done = (): boolean => this.#greeting.delete(socket);
+      this.#handshaking.add(socket);
+      const done = (): boolean => this.#handshaking.delete(socket);
       // A connection that fails during the handshake does not belong to any link yet.
       socket.on('error', () => {});
       socket.once('close', done);
-      shakeHands(socket, nodes, (link) => {
+      performHandshake(socket, nodes, (link) => {
         done();
         take(link, socket);
       });
@@ -49,12 +49,12 @@ export class LinkDialer implements Disposable {
   /** Stops listening. Connections that were handed to links stay open. */
   [Symbol.dispose](): void {
     this.#server.close();
-    for (const socket of this.#greeting) socket.destroy();
+    for (const socket of this.#handshaking) socket.destroy();
   }
 }
 
 /** Performs the server side of the SOCKS5 handshake. Clients wait for each step's response. */
-function shakeHands(
+function performHandshake(
   socket: Socket,
   nodes: ReadonlyMap<string, NodeId>,
   take: (link: Link) => void,
@@ -63,14 +63,14 @@ function shakeHands(
   let from: NodeId | undefined;
   let step: 'greeting' | 'login' | 'request' = 'greeting';
   const known = new Set(nodes.values());
-  const refuse = (answer?: Buffer): void => {
+  const refuse = (response?: Buffer): void => {
     socket.off('data', onData);
-    if (answer === undefined) socket.destroy();
-    else socket.end(answer, () => socket.destroy());
+    if (response === undefined) socket.destroy();
+    else socket.end(response, () => socket.destroy());
   };
-  const next = (used: number, answer: Buffer): void => {
+  const next = (used: number, response: Buffer): void => {
     received = received.subarray(used);
-    socket.write(answer);
+    socket.write(response);
   };
   function onData(chunk: Buffer): void {
     received = Buffer.concat([received, chunk]);

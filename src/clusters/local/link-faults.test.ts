@@ -9,13 +9,13 @@ import { connectThrough, dial, letPassWhatCan, openLink, until } from './testing
 vi.setConfig({ testTimeout: 60_000 });
 
 /** A delay longer than any test, so data that arrives was not subject to it. */
-const FOREVER = { delayNs: 3_600 * SECOND, jitterNs: 600 * SECOND };
-const SHORT = { delayNs: 20 * MILLISECOND, jitterNs: 20 * MILLISECOND };
+const VERY_LONG_DELAY = { delayNs: 3_600 * SECOND, jitterNs: 600 * SECOND };
+const SHORT_DELAY = { delayNs: 20 * MILLISECOND, jitterNs: 20 * MILLISECOND };
 
 test('a slow link delivers all data in order in both directions and counts it as delayed', async () => {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
-  link.proxy.slow(SHORT);
+  link.proxy.slow(SHORT_DELAY);
   to.socket.on('data', (chunk) => to.socket.write(chunk));
   let sent = '';
   for (let i = 0; i < 40; i++) {
@@ -33,14 +33,14 @@ test('a slow link delivers all data in order in both directions and counts it as
 test("removing a link's delay immediately delivers the waiting data and then the FIN", async () => {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
-  link.proxy.slow(FOREVER);
+  link.proxy.slow(VERY_LONG_DELAY);
   from.socket.write('-one');
   await letPassWhatCan();
   from.socket.end('-two');
   to.socket.write('-back');
   await letPassWhatCan();
   expect([to.text, to.hasFin, from.text]).toEqual(['hello', false, 'welcome']);
-  link.proxy.hurry(FOREVER);
+  link.proxy.hurry(VERY_LONG_DELAY);
   await until(() => expect([to.text, to.hasFin]).toEqual(['hello-one-two', true]));
   await until(() => expect(from.text).toBe('welcome-back'));
   // Bytes that were released early do not count as delayed.
@@ -50,19 +50,19 @@ test("removing a link's delay immediately delivers the waiting data and then the
 test('the longest delay on a link applies, and removing it reschedules waiting data', async () => {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
-  link.proxy.slow(SHORT);
-  link.proxy.slow(FOREVER);
-  const even = { ...SHORT };
+  link.proxy.slow(SHORT_DELAY);
+  link.proxy.slow(VERY_LONG_DELAY);
+  const even = { ...SHORT_DELAY };
   link.proxy.slow(even);
   from.socket.write('!');
   await letPassWhatCan();
   link.proxy.hurry(even);
   await letPassWhatCan();
   expect(to.text).toBe('hello');
-  link.proxy.hurry(FOREVER);
+  link.proxy.hurry(VERY_LONG_DELAY);
   await until(() => expect(to.text).toBe('hello!'));
   expect(link.proxy.traffic().delayedBytes).toBe(1);
-  link.proxy.hurry(SHORT);
+  link.proxy.hurry(SHORT_DELAY);
   from.socket.write('?');
   await until(() => expect(to.text).toBe('hello!?'));
   expect(link.proxy.traffic().delayedBytes).toBe(1);
@@ -71,15 +71,15 @@ test('the longest delay on a link applies, and removing it reschedules waiting d
 test('a cut holds delayed data even after its delay has passed or been removed', async () => {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
-  link.proxy.slow(SHORT);
+  link.proxy.slow(SHORT_DELAY);
   link.proxy.hold();
   from.socket.write('-held');
   await until(() => expect(link.proxy.traffic().heldBytes).toBe(5));
   await letPassWhatCan();
-  link.proxy.hurry(SHORT);
+  link.proxy.hurry(SHORT_DELAY);
   await letPassWhatCan();
   expect(to.text).toBe('hello');
-  link.proxy.slow(FOREVER);
+  link.proxy.slow(VERY_LONG_DELAY);
   link.proxy.release();
   await until(() => expect(to.text).toBe('hello-held'));
   from.socket.write('-late');
@@ -89,14 +89,14 @@ test('a cut holds delayed data even after its delay has passed or been removed',
   link.proxy.release();
   await letPassWhatCan();
   expect(to.text).toBe('hello-held');
-  link.proxy.hurry(FOREVER);
+  link.proxy.hurry(VERY_LONG_DELAY);
   await until(() => expect(to.text).toBe('hello-held-late'));
 });
 
 test('a slow link buffers a few megabytes and then applies back-pressure', async () => {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
-  link.proxy.slow(FOREVER);
+  link.proxy.slow(VERY_LONG_DELAY);
   const bytes = 64 * 1024 * 1024;
   from.socket.write(randomBytes(bytes));
   // An instantaneous cut counts the waiting bytes as held and has no other effect.
@@ -111,7 +111,7 @@ test('a slow link buffers a few megabytes and then applies back-pressure', async
   expect(waiting()).toBeLessThan(5 * 1024 * 1024);
   expect(from.socket.writableLength).toBeGreaterThan(0);
   expect(to.bytes).toBe('hello'.length);
-  link.proxy.hurry(FOREVER);
+  link.proxy.hurry(VERY_LONG_DELAY);
   await until(() => expect(to.bytes).toBe('hello'.length + bytes));
 });
 
@@ -120,12 +120,12 @@ test('a slow link delays an RST like any data', async () => {
     const link = await openLink();
     const ends = await connectThrough(link);
     const other = victim === 'from' ? ends.to : ends.from;
-    link.proxy.slow(FOREVER);
-    link.proxy.slow(SHORT);
+    link.proxy.slow(VERY_LONG_DELAY);
+    link.proxy.slow(SHORT_DELAY);
     ends[victim].socket.resetAndDestroy();
     await letPassWhatCan();
     expect([other.hasFin, other.error, other.isClosed]).toEqual([false, undefined, false]);
-    link.proxy.hurry(FOREVER);
+    link.proxy.hurry(VERY_LONG_DELAY);
     await until(() => expect([other.hasFin, other.error]).toEqual([false, 'ECONNRESET']));
   }
 });
@@ -145,7 +145,7 @@ test('a link reset closes every connection on both sides and allows new connecti
 test('a link reset is immediate on a slow link and drops the data in flight', async () => {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
-  link.proxy.slow(FOREVER);
+  link.proxy.slow(VERY_LONG_DELAY);
   from.socket.write('-lost');
   await letPassWhatCan();
   expect(link.proxy.reset()).toBe(1);
@@ -188,23 +188,25 @@ test('an RST that a node sent during a cut is not counted as an injected reset',
 });
 
 /** At this rate, each byte occupies the link for a second. */
-const HARDLY: Throttle = { bytesPerSecond: 1 };
-const GREETING = 'hello'.length;
+const ONE_BYTE_PER_SECOND: Throttle = { bytesPerSecond: 1 };
+const GREETING_BYTES = 'hello'.length;
 
 test('a throttled link sends one packet at a time, and the rest as soon as the throttle is removed', async () => {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
-  link.proxy.narrow(HARDLY);
+  link.proxy.narrow(ONE_BYTE_PER_SECOND);
   from.socket.end(randomBytes(PORTION_BYTES * 3));
   to.socket.write('-back');
   // The first packet is sent immediately and occupies the link for longer than the test.
-  await until(() => expect(to.bytes).toBe(GREETING + PORTION_BYTES));
+  await until(() => expect(to.bytes).toBe(GREETING_BYTES + PORTION_BYTES));
   await until(() => expect(from.text).toBe('welcome-back'));
   await letPassWhatCan();
-  expect([to.bytes, to.hasFin]).toEqual([GREETING + PORTION_BYTES, false]);
+  expect([to.bytes, to.hasFin]).toEqual([GREETING_BYTES + PORTION_BYTES, false]);
   expect(link.proxy.traffic().throttledBytes).toBe(0);
-  link.proxy.widen(HARDLY);
-  await until(() => expect([to.bytes, to.hasFin]).toEqual([GREETING + 3 * PORTION_BYTES, true]));
+  link.proxy.widen(ONE_BYTE_PER_SECOND);
+  await until(() =>
+    expect([to.bytes, to.hasFin]).toEqual([GREETING_BYTES + 3 * PORTION_BYTES, true]),
+  );
 });
 
 test('the lowest bandwidth limit applies, and throttled data is counted and arrives intact', async () => {
@@ -214,20 +216,20 @@ test('the lowest bandwidth limit applies, and throttled data is counted and arri
   link.proxy.narrow({ bytesPerSecond: 1e6 });
   const all = randomBytes(PORTION_BYTES * 10);
   from.socket.write(all);
-  await until(() => expect(to.bytes).toBe(GREETING + all.length));
+  await until(() => expect(to.bytes).toBe(GREETING_BYTES + all.length));
   expect(to.digest()).toBe(createHash('sha256').update('hello').update(all).digest('hex'));
   // All packets count except those that found the link idle, such as the first.
   expect(link.proxy.traffic().throttledBytes).toBeGreaterThan(PORTION_BYTES);
   expect(link.proxy.traffic().delayedBytes).toBe(0);
-  link.proxy.narrow(HARDLY);
+  link.proxy.narrow(ONE_BYTE_PER_SECOND);
   // These bytes occupy the link for longer than the test.
   const long = 'x'.repeat(120);
   from.socket.write(long);
-  const bytes = GREETING + all.length + long.length;
+  const bytes = GREETING_BYTES + all.length + long.length;
   await until(() => expect(to.bytes).toBe(bytes));
   from.socket.write('!');
   await letPassWhatCan();
   expect(to.bytes).toBe(bytes);
-  link.proxy.widen(HARDLY);
+  link.proxy.widen(ONE_BYTE_PER_SECOND);
   await until(() => expect(to.bytes).toBe(bytes + 1));
 });

@@ -3,7 +3,7 @@ import { assert } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 
 /** The counters that a proxy can measure. Only the kernel sees packets. */
-type Figure = Exclude<keyof LinkTraffic, 'lostPackets'>;
+type TrafficCounter = Exclude<keyof LinkTraffic, 'lostPackets'>;
 
 /** One direction of a link, shared by all of its connections. */
 export interface Lane {
@@ -19,7 +19,7 @@ export interface Throttle {
 /** The fault state of a link (cuts, delays and throttles) and its traffic counters. */
 export class LinkGate {
   /** The number of active cuts. */
-  #holders = 0;
+  #cutCount = 0;
   readonly #delays = new Set<LinkDelay>();
   /** The longest active delay. */
   #delay: LinkDelay | undefined;
@@ -27,7 +27,7 @@ export class LinkGate {
   /** The directions to the destination node and back. */
   readonly forth: Lane = { freeMs: 0 };
   readonly back: Lane = { freeMs: 0 };
-  readonly #books = {
+  readonly #counters = {
     forwardedBytes: 0,
     heldBytes: 0,
     delayedBytes: 0,
@@ -37,7 +37,7 @@ export class LinkGate {
   };
 
   get isOpen(): boolean {
-    return this.#holders === 0;
+    return this.#cutCount === 0;
   }
 
   get isSlow(): boolean {
@@ -46,14 +46,14 @@ export class LinkGate {
 
   /** Adds a cut. Returns whether the link was open before. */
   hold(): boolean {
-    this.#holders += 1;
-    return this.#holders === 1;
+    this.#cutCount += 1;
+    return this.#cutCount === 1;
   }
 
   /** Removes a cut. Returns whether the link is now open. */
   release(): boolean {
-    assert(this.#holders > 0, 'released a link that is not cut');
-    this.#holders -= 1;
+    assert(this.#cutCount > 0, 'released a link that is not cut');
+    this.#cutCount -= 1;
     return this.isOpen;
   }
 
@@ -99,12 +99,12 @@ export class LinkGate {
       : Math.min(...[...this.#throttles].map(({ bytesPerSecond }) => bytesPerSecond));
   }
 
-  count(what: Figure, amount: number): void {
-    this.#books[what] += amount;
+  count(counter: TrafficCounter, amount: number): void {
+    this.#counters[counter] += amount;
   }
 
   traffic(): LinkTraffic {
-    return { ...this.#books };
+    return { ...this.#counters };
   }
 }
 

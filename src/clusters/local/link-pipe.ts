@@ -102,13 +102,13 @@ export class Pipe {
       sink.end();
       return;
     }
-    const portion = this.#take(next);
-    if (portion === undefined) return;
+    const packet = this.#take(next);
+    if (packet === undefined) return;
     this.#isWriting = true;
-    this.#pendingBytes -= portion.length;
-    this.#gate.count('forwardedBytes', portion.length);
-    if (dueMs > 0) this.#gate.count('delayedBytes', portion.length);
-    sink.write(portion, (error) => {
+    this.#pendingBytes -= packet.length;
+    this.#gate.count('forwardedBytes', packet.length);
+    if (dueMs > 0) this.#gate.count('delayedBytes', packet.length);
+    sink.write(packet, (error) => {
       this.#isWriting = false;
       // An error also closes the sink, and the connection's close handler deals with it.
       if (!error) this.pump();
@@ -119,24 +119,24 @@ export class Pipe {
   /** Dequeues as much of the next chunk as the bandwidth allows, or nothing on a busy link. */
   #take(next: Buffer): Buffer | undefined {
     const { bytesPerSecond } = this.#gate;
-    const isWhole = bytesPerSecond === undefined || next.length <= PORTION_BYTES;
-    const portion = isWhole ? next : next.subarray(0, PORTION_BYTES);
+    const isEntireChunk = bytesPerSecond === undefined || next.length <= PORTION_BYTES;
+    const packet = isEntireChunk ? next : next.subarray(0, PORTION_BYTES);
     if (bytesPerSecond !== undefined) {
       if (!this.#isDue(this.#lane.freeMs)) {
         this.#hasQueued = true;
         return undefined;
       }
-      this.#lane.freeMs = performance.now() + (portion.length / bytesPerSecond) * 1_000;
-      if (this.#hasQueued) this.#gate.count('throttledBytes', portion.length);
+      this.#lane.freeMs = performance.now() + (packet.length / bytesPerSecond) * 1_000;
+      if (this.#hasQueued) this.#gate.count('throttledBytes', packet.length);
     }
     this.#hasQueued = false;
-    if (isWhole) {
+    if (isEntireChunk) {
       this.#pending.shift();
       this.#dueMs.shift();
     } else {
       this.#pending[0] = next.subarray(PORTION_BYTES);
     }
-    return portion;
+    return packet;
   }
 
   get #isFull(): boolean {

@@ -31,8 +31,8 @@ test('several megabytes in both directions arrive intact and in order despite re
   const link = await openLink();
   const { from, to } = await connectThrough(link);
   const rounds = 12;
-  const piece = 512 * 1024;
-  const [forth, back] = [randomBytes(rounds * piece), randomBytes(rounds * piece)];
+  const roundBytes = 512 * 1024;
+  const [forth, back] = [randomBytes(rounds * roundBytes), randomBytes(rounds * roundBytes)];
   const write = (socket: Socket, data: Buffer): void => {
     // Use an odd write size, so that chunks do not align with any buffer.
     for (let at = 0; at < data.length; at += 7_919) socket.write(data.subarray(at, at + 7_919));
@@ -50,15 +50,15 @@ test('several megabytes in both directions arrive intact and in order despite re
   to.socket.on('data', cutInTheMiddle);
   const greetings = 'hello'.length + 'welcome'.length;
   for (let round = 0; round < rounds; round++) {
-    const all = greetings + 2 * (round + 1) * piece;
-    const half = round * piece + piece / 2;
+    const all = greetings + 2 * (round + 1) * roundBytes;
+    const half = round * roundBytes + roundBytes / 2;
     isCutDue = true;
-    write(from.socket, forth.subarray(round * piece, half));
-    write(to.socket, back.subarray(round * piece, half));
+    write(from.socket, forth.subarray(round * roundBytes, half));
+    write(to.socket, back.subarray(round * roundBytes, half));
     await until(() => expect(link.proxy.isCut).toBe(true));
     // Part of the first halves has crossed. The second halves must wait for the heal.
-    write(from.socket, forth.subarray(half, (round + 1) * piece));
-    write(to.socket, back.subarray(half, (round + 1) * piece));
+    write(from.socket, forth.subarray(half, (round + 1) * roundBytes));
+    write(to.socket, back.subarray(half, (round + 1) * roundBytes));
     await until(() => expect(link.proxy.traffic().heldBytes).toBeGreaterThan(heldBefore));
     expect(from.bytes + to.bytes).toBeLessThan(all);
     link.proxy.release();
@@ -67,8 +67,8 @@ test('several megabytes in both directions arrive intact and in order despite re
   from.socket.end();
   to.socket.end();
   await until(() => expect([from.hasFin, to.hasFin]).toEqual([true, true]));
-  const sha = (...parts: (string | Buffer)[]): string =>
-    parts.reduce((hash, part) => hash.update(part), createHash('sha256')).digest('hex');
+  const sha = (...options: (string | Buffer)[]): string =>
+    options.reduce((hash, part) => hash.update(part), createHash('sha256')).digest('hex');
   expect(to.digest()).toBe(sha('hello', forth));
   expect(from.digest()).toBe(sha('welcome', back));
 });

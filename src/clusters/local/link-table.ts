@@ -48,8 +48,8 @@ export class LinkTable implements AsyncDisposable {
   /** @throws the system error when a proxy cannot listen; proxies already opened stay open */
   async open(links: readonly LinkSpec[], dialer?: DialerSpec): Promise<void> {
     for (const link of links) {
-      assert(!this.#proxies.has(keyOf(link)), `link ${keyOf(link)} is already open`);
-      this.#proxies.set(keyOf(link), await LinkProxy.listen(link));
+      assert(!this.#proxies.has(linkKey(link)), `link ${linkKey(link)} is already open`);
+      this.#proxies.set(linkKey(link), await LinkProxy.listen(link));
     }
     if (dialer === undefined) return;
     this.#dialer = await LinkDialer.listen(dialer, (link, socket) => {
@@ -60,7 +60,7 @@ export class LinkTable implements AsyncDisposable {
   /** Cuts, delays and throttles are all active by the time their method returns. */
   cut(fault: number, links: readonly Link[]): void {
     const proxies = this.#proxiesOf(links);
-    this.#begin(fault, () => {
+    this.#inject(fault, () => {
       for (const proxy of proxies) proxy.hold();
       return () => {
         for (const proxy of proxies) proxy.release();
@@ -70,7 +70,7 @@ export class LinkTable implements AsyncDisposable {
 
   slow(fault: number, links: readonly Link[], delay: LinkDelay): void {
     const proxies = this.#proxiesOf(links);
-    this.#begin(fault, () => {
+    this.#inject(fault, () => {
       // Delays are compared by identity, so each fault needs its own object.
       const own = { ...delay };
       for (const proxy of proxies) proxy.slow(own);
@@ -82,7 +82,7 @@ export class LinkTable implements AsyncDisposable {
 
   throttle(fault: number, links: readonly Link[], bytesPerSecond: number): void {
     const proxies = this.#proxiesOf(links);
-    this.#begin(fault, () => {
+    this.#inject(fault, () => {
       const own = { bytesPerSecond };
       for (const proxy of proxies) proxy.narrow(own);
       return () => {
@@ -93,7 +93,7 @@ export class LinkTable implements AsyncDisposable {
 
   /** Resets the links immediately and then periodically. */
   resetEvery(fault: number, links: readonly Link[], everyNs: number): void {
-    this.#begin(fault, () => {
+    this.#inject(fault, () => {
       this.reset(links);
       const timer = setInterval(() => this.reset(links), everyNs / MILLISECOND);
       return () => clearInterval(timer);
@@ -127,7 +127,7 @@ export class LinkTable implements AsyncDisposable {
   }
 
   /** @param begin - injects the fault and returns the function that heals it */
-  #begin(fault: number, begin: () => () => void): void {
+  #inject(fault: number, begin: () => () => void): void {
     assert(!this.#heals.has(fault), `fault ${fault} is already active`);
     this.#heals.set(fault, begin());
   }
@@ -137,10 +137,10 @@ export class LinkTable implements AsyncDisposable {
   }
 
   #proxy(link: Link): LinkProxy {
-    return defined(this.#proxies.get(keyOf(link)), `unknown link ${keyOf(link)}`);
+    return defined(this.#proxies.get(linkKey(link)), `unknown link ${linkKey(link)}`);
   }
 }
 
-function keyOf(link: Link): string {
+function linkKey(link: Link): string {
   return `${link.from}->${link.to}`;
 }

@@ -31,7 +31,7 @@ function temporaryDirectory(): string {
   return directory;
 }
 
-function optionsIn(directory: string): LocalClusterOptions {
+function clusterOptions(directory: string): LocalClusterOptions {
   return {
     target: fakeTarget,
     nodes: 3,
@@ -45,7 +45,7 @@ function optionsIn(directory: string): LocalClusterOptions {
 /** Launches a cluster, waits until its nodes respond, and records unexpected exits. */
 async function launch(changes: Partial<LocalClusterOptions> = {}) {
   const directory = temporaryDirectory();
-  const cluster = await launchLocalCluster({ ...optionsIn(directory), ...changes });
+  const cluster = await launchLocalCluster({ ...clusterOptions(directory), ...changes });
   onTestFinished(() => cluster[Symbol.asyncDispose]());
   const exits: UnexpectedExit[] = [];
   cluster.onUnexpectedExit((exit) => exits.push(exit));
@@ -53,21 +53,21 @@ async function launch(changes: Partial<LocalClusterOptions> = {}) {
   return { cluster, exits, directory };
 }
 
-function until<T>(claim: () => T | Promise<T>): Promise<T> {
-  return vi.waitFor(claim, { timeout: 30_000, interval: 10 });
+function until<T>(assertion: () => T | Promise<T>): Promise<T> {
+  return vi.waitFor(assertion, { timeout: 30_000, interval: 10 });
 }
 
-async function ask(cluster: LocalCluster, node: NodeId, path: string): Promise<FakeStatus> {
-  const answer = await fetch(cluster.url(node) + path, { signal: AbortSignal.timeout(20_000) });
-  return (await answer.json()) as FakeStatus;
+async function requestNode(cluster: LocalCluster, node: NodeId, path: string): Promise<FakeStatus> {
+  const response = await fetch(cluster.url(node) + path, { signal: AbortSignal.timeout(20_000) });
+  return (await response.json()) as FakeStatus;
 }
 
 function status(cluster: LocalCluster, node: NodeId): Promise<FakeStatus> {
-  return until(() => ask(cluster, node, '/status'));
+  return until(() => requestNode(cluster, node, '/status'));
 }
 
 async function send(cluster: LocalCluster, from: NodeId, to: NodeId, text: string): Promise<void> {
-  await ask(cluster, from, `/send?to=${to}&text=${encodeURIComponent(text)}`);
+  await requestNode(cluster, from, `/send?to=${to}&text=${encodeURIComponent(text)}`);
 }
 
 /** Identifies all processes of the cluster, so that a test can check for survivors. */
@@ -113,16 +113,16 @@ test('spare nodes run and have links to all nodes, but are not initial members',
 });
 
 test("with direct links, nodes get each other's real peer ports and no proxy", async () => {
-  const asked: LaunchRequest[] = [];
+  const requests: LaunchRequest[] = [];
   const target = {
     launch(request: LaunchRequest): LaunchSpec {
-      asked.push(request);
+      requests.push(request);
       return fakeTarget.launch(request);
     },
   };
   const { cluster } = await launch({ target, hasDirectLinks: true });
-  const ports = new Map(asked.map(({ node, peerPort }) => [node, peerPort]));
-  for (const { peers, common } of asked) {
+  const ports = new Map(requests.map(({ node, peerPort }) => [node, peerPort]));
+  for (const { peers, common } of requests) {
     expect(peers.map(({ port }) => port)).toEqual(peers.map(({ id }) => ports.get(id)));
     expect(common).toBeUndefined();
   }
@@ -194,7 +194,7 @@ test('an unexpected node exit is reported once, with its signal or exit code', a
 test('an exit that occurs before any listener is added is delivered to the first listener', async () => {
   const directory = temporaryDirectory();
   await using cluster = await launchLocalCluster({
-    ...optionsIn(directory),
+    ...clusterOptions(directory),
     settings: { crash: 'n2' },
   });
   await until(() => expect(cluster.processes.pid(n2)).toBeUndefined());
@@ -251,7 +251,7 @@ test('peers notice that a node behind a cut was killed only after the heal', asy
 });
 
 /** Requests the node's status without a timeout. */
-async function askPatiently(cluster: LocalCluster, node: NodeId): Promise<FakeStatus> {
+async function requestWithoutTimeout(cluster: LocalCluster, node: NodeId): Promise<FakeStatus> {
   return (await (await fetch(`${cluster.url(node)}/status`)).json()) as FakeStatus;
 }
 
@@ -261,14 +261,14 @@ test('pause returns once the node is stopped, and the node responds only after r
   await cluster.processes.pause(n1);
   expect(await isStopped(pid)).toBe(true);
   expect(cluster.processes.pid(n1)).toBe(pid);
-  let hasAnswered = false;
-  const answer = askPatiently(cluster, n1).finally(() => (hasAnswered = true));
+  let hasResponded = false;
+  const response = requestWithoutTimeout(cluster, n1).finally(() => (hasResponded = true));
   for (let i = 0; i < 20; i++) await status(cluster, n2);
-  expect(hasAnswered).toBe(false);
+  expect(hasResponded).toBe(false);
   await cluster.processes.pause(n1);
   await cluster.processes.resume(n1);
   expect(await isStopped(pid)).toBe(false);
-  expect((await answer).pid).toBe(pid);
+  expect((await response).pid).toBe(pid);
   await cluster.processes.resume(n1);
   expect(exits).toEqual([]);
 });
@@ -450,7 +450,7 @@ test('a launch that is aborted at any step leaves no listener behind', async () 
         if (++steps === step) throw new Error('enough');
       },
     } as AbortSignal;
-    const options = optionsIn(temporaryDirectory());
+    const options = clusterOptions(temporaryDirectory());
     const launching = launchLocalCluster({ ...options, basePort, target, signal });
     await expect(launching).rejects.toThrow('enough');
     expect(ports.length).toBe(step === 1 ? 0 : 9);

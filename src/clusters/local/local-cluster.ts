@@ -42,27 +42,31 @@ export class LocalCluster implements Cluster {
   readonly links: LinkControl;
   readonly files: FileControl;
   readonly versions?: VersionControl;
-  readonly #parts: LocalClusterParts;
+  readonly #options: LocalClusterParts;
   readonly #supervisor: SupervisorClient;
   readonly #exits: ExitReporter;
   readonly #queue = new SerialQueue();
   #nextFault = 1;
 
-  private constructor(parts: LocalClusterParts, supervisor: SupervisorClient, exits: ExitReporter) {
-    this.#parts = parts;
+  private constructor(
+    options: LocalClusterParts,
+    supervisor: SupervisorClient,
+    exits: ExitReporter,
+  ) {
+    this.#options = options;
     this.#supervisor = supervisor;
     this.#exits = exits;
-    this.nodes = parts.layout.nodes.map(({ node }) => node);
-    this.spares = parts.spares ?? [];
-    this.files = parts.files;
-    if (parts.versions !== undefined) this.versions = parts.versions;
+    this.nodes = options.layout.nodes.map(({ node }) => node);
+    this.spares = options.spares ?? [];
+    this.files = options.files;
+    if (options.versions !== undefined) this.versions = options.versions;
     this.processes = {
-      pid: (node) => supervisor.pidOf(this.#known(node)),
+      pid: (node) => supervisor.pidOf(this.#validateNode(node)),
       kill: (node) => this.#queue.run(node, () => this.#signal('kill', node)),
       stop: (node, graceNs) => {
         const request = { type: 'end', graceMs: graceNs / MILLISECOND } as const;
         return this.#queue.run(node, () =>
-          supervisor.request({ ...request, node: this.#known(node) }),
+          supervisor.request({ ...request, node: this.#validateNode(node) }),
         );
       },
       start: (node) => this.#queue.run(node, () => this.#start(node)),
@@ -70,15 +74,17 @@ export class LocalCluster implements Cluster {
       resume: (node) => this.#queue.run(node, () => this.#signal('resume', node)),
     };
     this.links = {
-      cut: (links) => this.#begin(links, { type: 'cut' }),
-      slow: (links, delay) => this.#begin(links, { type: 'slow', delay }),
-      reset: (links) => supervisor.request({ type: 'reset', links: this.#knownLinks(links) }),
-      resetEvery: (links, everyNs) => this.#begin(links, { type: 'reset-every', everyNs }),
-      throttle: (links, bytesPerSecond) => this.#begin(links, { type: 'throttle', bytesPerSecond }),
+      cut: (links) => this.#injectLinkFault(links, { type: 'cut' }),
+      slow: (links, delay) => this.#injectLinkFault(links, { type: 'slow', delay }),
+      reset: (links) => supervisor.request({ type: 'reset', links: this.#validateLinks(links) }),
+      resetEvery: (links, everyNs) =>
+        this.#injectLinkFault(links, { type: 'reset-every', everyNs }),
+      throttle: (links, bytesPerSecond) =>
+        this.#injectLinkFault(links, { type: 'throttle', bytesPerSecond }),
       healAll: async () => {
         await supervisor.request({ type: 'heal-all' });
       },
-      traffic: (link) => supervisor.request({ type: 'traffic', link: this.#knownLink(link) }),
+      traffic: (link) => supervisor.request({ type: 'traffic', link: this.#validateLink(link) }),
     };
   }
 
@@ -87,7 +93,7 @@ export class LocalCluster implements Cluster {
    *
    * @throws UserError (`infrastructure`; GONG-E031 when a link's port is in use)
    */
-  static async open(parts: LocalClusterParts): Promise<LocalCluster> {
+  static async open(options: LocalClusterParts): Promise<LocalCluster> {
     const exits = new ExitReporter();
     const onNodeEvent = (event: NodeEvent): void => {
       if (event.type !== 'exited' || event.isExpected) return;
@@ -95,23 +101,23 @@ export class LocalCluster implements Cluster {
       exits.report({ node, code, signal, lastLines });
     };
     const supervisor = await SupervisorClient.start({
-      logFile: join(parts.logDir, 'supervisor.log'),
-      removeOnExit: parts.removeOnExit,
+      logFile: join(options.logDir, 'supervisor.log'),
+      removeOnExit: options.removeOnExit,
       onNodeEvent,
     });
-    const cluster = new LocalCluster(parts, supervisor, exits);
-    const peerPorts = new Map(parts.layout.nodes.map(({ node, peerPort }) => [node, peerPort]));
-    const links = parts.layout.links.map((link) => ({
+    const cluster = new LocalCluster(options, supervisor, exits);
+    const peerPorts = new Map(options.layout.nodes.map(({ node, peerPort }) => [node, peerPort]));
+    const links = options.layout.links.map((link) => ({
       ...link,
       targetPort: defined(peerPorts.get(link.to), 'every link ends at a node'),
     }));
     try {
-      await supervisor.request({ type: 'open', links, dialer: dialerOf(parts.layout) });
+      await supervisor.request({ type: 'open', links, dialer: buildDialerSpec(options.layout) });
       return cluster;
     } catch (error) {
       await cluster[Symbol.asyncDispose]();
       if (!(error instanceof SupervisorFailure) || error.port === undefined) throw error;
-      throw await portInUse(error.port, parts.layout, error);
+      throw await portInUse(error.port, options.layout, error);
     }
   }
 
@@ -137,7 +143,7 @@ export class LocalCluster implements Cluster {
     try {
       await this.#supervisor[Symbol.asyncDispose]();
     } finally {
-      await this.#parts.claimed?.[Symbol.asyncDispose]();
+      await this.#options.claimed?.[Symbol.asyncDispose]();
     }
   }
 
@@ -147,10 +153,10 @@ export class LocalCluster implements Cluster {
     for (const port of [ports.clientPort, ports.peerPort]) {
       if (!(await hasListener(port))) continue;
       const cause = new Error(`another process is listening on ${HOST}:${port}`);
-      throw await portInUse(port, this.#parts.layout, cause);
+      throw await portInUse(port, this.#options.layout, cause);
     }
-    const spec = defined(this.#parts.specs.get(node), 'every node has a launch spec');
-    const logFile = join(this.#parts.logDir, `${node}.log`);
+    const spec = defined(this.#options.specs.get(node), 'every node has a launch spec');
+    const logFile = join(this.#options.logDir, `${node}.log`);
     try {
       await this.#supervisor.request({ type: 'start', node, spec, logFile });
     } catch (error) {
@@ -168,13 +174,13 @@ export class LocalCluster implements Cluster {
   }
 
   async #signal(type: 'kill' | 'pause' | 'resume', node: NodeId): Promise<void> {
-    await this.#supervisor.request({ type, node: this.#known(node) });
+    await this.#supervisor.request({ type, node: this.#validateNode(node) });
   }
 
   /** Injects a link fault, which stays active until the result is disposed. */
-  async #begin(links: readonly Link[], what: LinkFault): Promise<AsyncDisposable> {
+  async #injectLinkFault(links: readonly Link[], what: LinkFault): Promise<AsyncDisposable> {
     const fault = this.#nextFault++;
-    await this.#supervisor.request({ ...what, fault, links: this.#knownLinks(links) });
+    await this.#supervisor.request({ ...what, fault, links: this.#validateLinks(links) });
     let healing: Promise<null> | undefined;
     return {
       [Symbol.asyncDispose]: async () => {
@@ -187,25 +193,25 @@ export class LocalCluster implements Cluster {
   }
 
   #portsOf(node: NodeId): PortLayout['nodes'][number] {
-    const ports = this.#parts.layout.nodes.find((entry) => entry.node === node);
+    const ports = this.#options.layout.nodes.find((entry) => entry.node === node);
     return defined(ports, `unknown node ${node}`);
   }
 
-  #known(node: NodeId): NodeId {
+  #validateNode(node: NodeId): NodeId {
     return this.#portsOf(node).node;
   }
 
-  #knownLinks(links: readonly Link[]): readonly Link[] {
-    return links.map((link) => this.#knownLink(link));
+  #validateLinks(links: readonly Link[]): readonly Link[] {
+    return links.map((link) => this.#validateLink(link));
   }
 
-  #knownLink({ from, to }: Link): Link {
+  #validateLink({ from, to }: Link): Link {
     assert(from !== to, `a node has no link to itself: ${from}`);
-    return { from: this.#known(from), to: this.#known(to) };
+    return { from: this.#validateNode(from), to: this.#validateNode(to) };
   }
 }
 
-function dialerOf({ nodes, dialerPort }: PortLayout): DialerSpec {
+function buildDialerSpec({ nodes, dialerPort }: PortLayout): DialerSpec {
   const names = nodes.map(({ node }) => node);
   return {
     port: dialerPort,

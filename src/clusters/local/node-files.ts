@@ -11,7 +11,7 @@ export function filesIn(dataDir: string): FileControl {
   return {
     async open(node) {
       const root = path.join(dataDir, node);
-      const away = path.join(dataDir, `${node}.away`);
+      const stash = path.join(dataDir, `${node}.away`);
       const move = async (file: string, from: string, to: string): Promise<void> => {
         await mkdir(path.dirname(path.join(to, file)), { recursive: true });
         await rename(path.join(from, file), path.join(to, file));
@@ -36,8 +36,8 @@ export function filesIn(dataDir: string): FileControl {
           await using handle = await open(path.join(root, file), 'r+');
           await handle.write(bytes, 0, bytes.length, at);
         },
-        takeAway: (file) => move(file, root, away),
-        putBack: (file) => move(file, away, root),
+        takeAway: (file) => move(file, root, stash),
+        putBack: (file) => move(file, stash, root),
         [Symbol.asyncDispose]: async () => {},
       };
     },

@@ -12,7 +12,7 @@ vi.setConfig({ testTimeout: 60_000 });
 
 const n1 = nodeId('n1');
 
-function scene() {
+function setUpProcesses() {
   const directory = mkdtempSync(join(tmpdir(), 'gong-processes-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   const events: NodeEvent[] = [];
@@ -29,7 +29,7 @@ function scene() {
 }
 
 /** Busy-waits for the exit, so that the event loop has not yet delivered the exit event. */
-function untilEnded(pid: number): void {
+function spinUntilExit(pid: number): void {
   while (readStat(pid)?.state !== 'Z');
 }
 
@@ -37,11 +37,11 @@ function untilEnded(pid: number): void {
 test.runIf(existsSync('/proc/self/stat'))(
   'a node that exits just before a stop request is reported as crashed',
   async () => {
-    const { processes, start, exits } = scene();
-    untilEnded(await start('echo oh no; exit 3'));
+    const { processes, start, exits } = setUpProcesses();
+    spinUntilExit(await start('echo oh no; exit 3'));
     await processes.end(n1, 30_000);
     expect(exits()).toMatchObject([{ code: 3, isExpected: false, lastLines: ['oh no'] }]);
-    untilEnded(await start('exit 4'));
+    spinUntilExit(await start('exit 4'));
     await processes.stopAll(30_000);
     // The output of the previous incarnation is not reported again.
     expect(exits()[1]).toMatchObject({ code: 4, isExpected: false, lastLines: [] });
@@ -49,7 +49,7 @@ test.runIf(existsSync('/proc/self/stat'))(
 );
 
 test('a node that exits after a stop request is not reported as crashed, whatever its exit code', async () => {
-  const { processes, start, exits } = scene();
+  const { processes, start, exits } = setUpProcesses();
   await start('trap "exit 5" TERM; while :; do sleep 0.01; done');
   await processes.end(n1, 30_000);
   expect(exits()).toMatchObject([{ isExpected: true, lastLines: [] }]);

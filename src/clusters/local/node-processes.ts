@@ -18,12 +18,12 @@ import {
 import type { NodeEvent } from './protocol.ts';
 import { TimeLimitError, withTimeLimit } from './time-limit.ts';
 
-interface Running {
+interface NodeProcess {
   readonly child: ChildProcess;
   /** Resolves when the process exits or fails to spawn. */
-  readonly gone: Promise<void>;
+  readonly exit: Promise<void>;
   /** The requested termination. After `kill` only SIGKILL is expected; after `stop`, any exit. */
-  asked: 'nothing' | 'kill' | 'stop';
+  requested: 'nothing' | 'kill' | 'stop';
   /** True once SIGSTOP was sent, even if the process has not stopped yet. */
   isPaused: boolean;
   /** Killed descendants outside the process group. Set only for nodes with detached children. */
@@ -33,13 +33,13 @@ interface Running {
 /** Time limit for a signal to take effect. A process in fsync dies only after the disk finishes. */
 const KILL_LIMIT_MS = 25_000;
 /** Orphans of a node can remain as zombies. After this time, a slower check ignores zombies. */
-const GROUP_GLANCE_MS = 500;
+const ZOMBIE_CHECK_AFTER_MS = 500;
 /** The polling interval for process states, for which the kernel offers no event. */
-const LOOK_MS = 2;
+const POLL_INTERVAL_MS = 2;
 
 /** Manages the node processes, which are children of the supervisor. */
 export class NodeProcesses {
-  readonly #running = new Map<NodeId, Running>();
+  readonly #running = new Map<NodeId, NodeProcess>();
   readonly #emit: (event: NodeEvent) => void;
   #isStopping = false;
 
@@ -58,7 +58,7 @@ export class NodeProcesses {
     assert(!this.#isStopping, `${node} cannot start: the cluster is shutting down`);
     assert(!this.#running.has(node), `${node} is already running`);
     const log = openSync(logFile, 'a');
-    const saidBefore = lengthOf(logFile);
+    const logOffset = lengthOf(logFile);
     let child: ChildProcess;
     try {
       // The stdin pipe closes when the supervisor dies, which signals the node to exit.
@@ -73,27 +73,32 @@ export class NodeProcesses {
       closeSync(log);
     }
     child.stdin?.on('error', () => {});
-    const gone = Promise.withResolvers<void>();
-    const running: Running = { child, gone: gone.promise, asked: 'nothing', isPaused: false };
+    const exit = Promise.withResolvers<void>();
+    const running: NodeProcess = {
+      child,
+      exit: exit.promise,
+      requested: 'nothing',
+      isPaused: false,
+    };
     if (spec.hasDetachedChildren === true) running.detached = [];
     this.#running.set(node, running);
     const { pid } = child;
     child.once('exit', (code, signal) => {
       this.#running.delete(node);
-      gone.resolve();
+      exit.resolve();
       if (pid === undefined) return;
       // Kill the node's children, which would otherwise be orphaned.
       signalGroup(running, 'SIGKILL');
       // A node that crashed just before it was killed still counts as crashed.
       const isExpected =
-        running.asked === 'stop' || (running.asked === 'kill' && signal === 'SIGKILL');
-      const said = isExpected ? [] : lastLines(logFile, saidBefore);
-      this.#emit({ type: 'exited', node, pid, code, signal, isExpected, lastLines: said });
+        running.requested === 'stop' || (running.requested === 'kill' && signal === 'SIGKILL');
+      const lines = isExpected ? [] : lastLines(logFile, logOffset);
+      this.#emit({ type: 'exited', node, pid, code, signal, isExpected, lastLines: lines });
     });
     child.once('error', () => {
       if (pid !== undefined) return; // Only a signal or message failed; the process is alive.
       this.#running.delete(node);
-      gone.resolve();
+      exit.resolve();
     });
     await once(child, 'spawn');
     if (pid !== undefined) this.#emit({ type: 'spawned', node, pid });
@@ -103,10 +108,10 @@ export class NodeProcesses {
   async kill(node: NodeId): Promise<void> {
     const running = this.#running.get(node);
     if (running === undefined) return;
-    if (running.asked === 'nothing') running.asked = 'kill';
+    if (running.requested === 'nothing') running.requested = 'kill';
     signalGroup(running, 'SIGKILL');
-    await withTimeLimit(running.gone, KILL_LIMIT_MS, `${node} did not exit after SIGKILL`);
-    await groupGone(running);
+    await withTimeLimit(running.exit, KILL_LIMIT_MS, `${node} did not exit after SIGKILL`);
+    await waitForGroupExit(running);
   }
 
   /**
@@ -118,11 +123,11 @@ export class NodeProcesses {
     const running = this.#running.get(node);
     if (running === undefined) return false;
     if (!isPaused(running)) {
-      askToStop(running);
+      markStopRequested(running);
       signalGroup(running, 'SIGTERM');
       try {
-        await withTimeLimit(running.gone, graceMs, `${node} did not exit after SIGTERM`);
-        await groupGone(running);
+        await withTimeLimit(running.exit, graceMs, `${node} did not exit after SIGTERM`);
+        await waitForGroupExit(running);
         return true;
       } catch (error) {
         if (!(error instanceof TimeLimitError)) throw error;
@@ -159,7 +164,7 @@ export class NodeProcesses {
   }
 
   /** Resolves when the process is in the wanted state or has exited. @throws TimeLimitError */
-  async #untilStopped(node: NodeId, running: Running, wanted: boolean): Promise<void> {
+  async #untilStopped(node: NodeId, running: NodeProcess, wanted: boolean): Promise<void> {
     const { pid } = running.child;
     if (pid === undefined) return;
     const deadline = performance.now() + KILL_LIMIT_MS;
@@ -169,7 +174,7 @@ export class NodeProcesses {
         const what = `${node} did not ${wanted ? 'pause' : 'resume'}`;
         throw new TimeLimitError(`${what} within ${KILL_LIMIT_MS / 1000} s`);
       }
-      await sleep(LOOK_MS);
+      await sleep(POLL_INTERVAL_MS);
     }
   }
 
@@ -183,7 +188,7 @@ export class NodeProcesses {
   async stopAll(graceMs: number): Promise<void> {
     this.#isStopping = true;
     for (const running of this.#running.values()) {
-      askToStop(running);
+      markStopRequested(running);
       signalGroup(running, isPaused(running) ? 'SIGKILL' : 'SIGTERM');
     }
     try {
@@ -196,24 +201,24 @@ export class NodeProcesses {
 
   /** Resolves when all nodes have exited. @throws TimeLimitError after `limitMs` */
   async waitUntilGone(limitMs: number): Promise<void> {
-    const all = Promise.all([...this.#running.values()].map((running) => running.gone));
+    const all = Promise.all([...this.#running.values()].map((running) => running.exit));
     await withTimeLimit(all, limitMs, `${[...this.#running.keys()].join(', ')} did not exit`);
   }
 }
 
 /** Marks the node's exit as expected, unless the process has already exited unnoticed. */
-function askToStop(running: Running): void {
+function markStopRequested(running: NodeProcess): void {
   const { pid } = running.child;
   const stat = pid === undefined ? undefined : readStat(pid);
-  if (stat === undefined || !hasEnded(stat)) running.asked = 'stop';
+  if (stat === undefined || !hasEnded(stat)) running.requested = 'stop';
 }
 
-function isPaused({ child, isPaused }: Running): boolean {
+function isPaused({ child, isPaused }: NodeProcess): boolean {
   return isPaused || (child.pid !== undefined && readStat(child.pid)?.state === 'T');
 }
 
 /** Signals a node's process group and detached children. Returns false if the group is empty. */
-function signalGroup({ child, detached }: Running, signal: NodeJS.Signals | 0): boolean {
+function signalGroup({ child, detached }: NodeProcess, signal: NodeJS.Signals | 0): boolean {
   if (child.pid === undefined) return false;
   try {
     // On SIGTERM, a server stops its own children.
@@ -228,16 +233,20 @@ function signalGroup({ child, detached }: Running, signal: NodeJS.Signals | 0): 
 }
 
 /** Waits for the node's dying children, which may still hold the ports needed for a restart. */
-async function groupGone(running: Running): Promise<void> {
+async function waitForGroupExit(running: NodeProcess): Promise<void> {
   const { pid } = running.child;
   if (pid === undefined) return;
-  const beganMs = performance.now();
-  while (running.detached?.some(isAlive) === true && performance.now() - beganMs < KILL_LIMIT_MS) {
-    await sleep(LOOK_MS);
+  const startedMs = performance.now();
+  while (
+    running.detached?.some(isAlive) === true &&
+    performance.now() - startedMs < KILL_LIMIT_MS
+  ) {
+    await sleep(POLL_INTERVAL_MS);
   }
   while (signalGroup(running, 0)) {
-    const waitedMs = performance.now() - beganMs;
-    if (waitedMs > KILL_LIMIT_MS || (waitedMs > GROUP_GLANCE_MS && !isGroupRunning(pid))) return;
-    await sleep(waitedMs > GROUP_GLANCE_MS ? 10 * LOOK_MS : LOOK_MS);
+    const waitedMs = performance.now() - startedMs;
+    if (waitedMs > KILL_LIMIT_MS || (waitedMs > ZOMBIE_CHECK_AFTER_MS && !isGroupRunning(pid)))
+      return;
+    await sleep(waitedMs > ZOMBIE_CHECK_AFTER_MS ? 10 * POLL_INTERVAL_MS : POLL_INTERVAL_MS);
   }
 }

@@ -2,7 +2,7 @@ import { readdir, readFile, readlink } from 'node:fs/promises';
 
 const LISTEN = '0A';
 /** The local addresses that conflict with ours: 127.0.0.1 and the wildcard, in IPv4 and IPv6. */
-const addresses = [
+const CONFLICTING_ADDRESSES = [
   '0100007F',
   '00000000',
   '0000000000000000FFFF00000100007F',
@@ -19,8 +19,8 @@ export async function describeHolder(port: number): Promise<string | undefined> 
   const pid = await pidWithSocket(inode);
   if (pid === undefined) return undefined;
   const command = await readOrEmpty(`/proc/${pid}/cmdline`);
-  const words = command.split('\0').join(' ').trim();
-  return `pid ${pid} (${words.length > 60 ? `${words.slice(0, 59)}…` : words})`;
+  const commandLine = command.split('\0').join(' ').trim();
+  return `pid ${pid} (${commandLine.length > 60 ? `${commandLine.slice(0, 59)}…` : commandLine})`;
 }
 
 /** Returns whether a socket listens on the port, without connecting. Always false outside Linux. */
@@ -41,7 +41,7 @@ async function sockets(port: number): Promise<{ state: string; inode: string }[]
   return tables
     .flatMap((table) => table.split('\n').slice(1))
     .map((row) => row.trim().split(/\s+/))
-    .filter((fields) => addresses.some((address) => fields[1] === address + suffix))
+    .filter((fields) => CONFLICTING_ADDRESSES.some((address) => fields[1] === address + suffix))
     .map((fields) => ({ state: fields[3] ?? '', inode: fields[9] ?? '' }));
 }
 

@@ -11,8 +11,8 @@ const PORT_MAX = 32_767;
 /** The search for free ports starts here, above the ports of well-known services. */
 const SEARCH_FROM = 10_000;
 /** The number of ports reserved together: enough for five nodes, plus one as the lock. */
-const BLOCK = 32;
-const BLOCKS = Math.floor((PORT_MAX + 1 - SEARCH_FROM) / BLOCK);
+const BLOCK_SIZE = 32;
+const BLOCK_COUNT = Math.floor((PORT_MAX + 1 - SEARCH_FROM) / BLOCK_SIZE);
 const PORT_MIN = 1_024;
 
 export interface NodePorts {
@@ -93,19 +93,19 @@ export interface ClaimedPorts extends AsyncDisposable {
  */
 export async function claimPorts(
   count: number,
-  start: number = Math.floor(Math.random() * BLOCKS),
+  start: number = Math.floor(Math.random() * BLOCK_COUNT),
 ): Promise<ClaimedPorts> {
   const claims: Server[] = [];
   const free: number[] = [];
   const release = async (): Promise<void> => {
     await Promise.all(claims.splice(0).map((server) => server[Symbol.asyncDispose]()));
   };
-  for (let i = 0; i < BLOCKS && free.length < count; i++) {
-    const first = SEARCH_FROM + ((start + i) % BLOCKS) * BLOCK;
-    const claim = await bound(first);
+  for (let i = 0; i < BLOCK_COUNT && free.length < count; i++) {
+    const first = SEARCH_FROM + ((start + i) % BLOCK_COUNT) * BLOCK_SIZE;
+    const claim = await tryListen(first);
     if (claim instanceof Error) continue;
     claims.push(claim);
-    for (let port = first + 1; port < first + BLOCK && free.length < count; port++) {
+    for (let port = first + 1; port < first + BLOCK_SIZE && free.length < count; port++) {
       if (!isBlockedByFetch(port) && (await bindError(port)) === undefined) free.push(port);
     }
   }
@@ -122,7 +122,7 @@ export async function claimPorts(
 
 /** @throws UserError (`infrastructure`, GONG-E031) for the first port that is in use */
 export async function requireFree(layout: PortLayout): Promise<void> {
-  for (const { port } of rolesOf(layout)) {
+  for (const { port } of listPortRoles(layout)) {
     const error = await bindError(port);
     if (error !== undefined) throw await portInUse(port, layout, error);
   }
@@ -134,19 +134,21 @@ export async function portInUse(
   layout: PortLayout,
   cause: Error,
 ): Promise<UserError> {
-  const role = rolesOf(layout).find((entry) => entry.port === port)?.role ?? 'the cluster';
-  const holder = await describeHolder(port);
+  const role = listPortRoles(layout).find((entry) => entry.port === port)?.role ?? 'the cluster';
+  const owner = await describeHolder(port);
   return new UserError({
     kind: 'infrastructure',
     code: 'GONG-E031',
     what: `port ${port} for ${role} is in use`,
-    why: holder === undefined ? cause.message : `port ${port} is held by ${holder}`,
+    why: owner === undefined ? cause.message : `port ${port} is held by ${owner}`,
     fix: 'stop that process, pass another --base-port, or omit --base-port to use free ports',
     cause,
   });
 }
 
-function rolesOf(layout: PortLayout): readonly { readonly port: number; readonly role: string }[] {
+function listPortRoles(
+  layout: PortLayout,
+): readonly { readonly port: number; readonly role: string }[] {
   return [
     ...layout.nodes.map(({ node, clientPort }) => ({
       port: clientPort,
@@ -160,14 +162,14 @@ function rolesOf(layout: PortLayout): readonly { readonly port: number; readonly
 
 /** Returns the error from listening on the port, or undefined if the port is free. */
 export async function bindError(port: number): Promise<Error | undefined> {
-  const server = await bound(port);
+  const server = await tryListen(port);
   if (server instanceof Error) return server;
   await server[Symbol.asyncDispose]();
   return undefined;
 }
 
 /** Occupies a port with a server that drops connections and does not keep the process alive. */
-function bound(port: number): Promise<Server | Error> {
+function tryListen(port: number): Promise<Server | Error> {
   return new Promise((resolve) => {
     const server = createServer((connection) => connection.destroy());
     server.once('error', resolve);

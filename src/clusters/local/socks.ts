@@ -2,20 +2,20 @@
  * The result of parsing a SOCKS5 client message (RFC 1928, with the login of RFC 1929) from the
  * bytes received so far. It is undefined while the message is incomplete.
  */
-type Read<T> = (T & { readonly bytes: number }) | 'malformed' | undefined;
+type ParseResult<T> = (T & { readonly bytes: number }) | 'malformed' | undefined;
 
 const VERSION = 5;
 const LOGIN_VERSION = 1;
 const LOGIN_METHOD = 2;
 const CONNECT = 1;
 const IPV4 = 1;
-const NAME = 3;
+const DOMAIN_NAME = 3;
 
-type Answer =
+type SocksResponse =
   'useLogin' | 'noMethod' | 'loginAccepted' | 'loginRefused' | 'connected' | 'unreachable';
 
 /** The server's responses. */
-export const SOCKS: Readonly<Record<Answer, Buffer>> = {
+export const SOCKS: Readonly<Record<SocksResponse, Buffer>> = {
   useLogin: Buffer.from([VERSION, LOGIN_METHOD]),
   noMethod: Buffer.from([VERSION, 0xff]),
   loginAccepted: Buffer.from([LOGIN_VERSION, 0]),
@@ -25,7 +25,7 @@ export const SOCKS: Readonly<Record<Answer, Buffer>> = {
   unreachable: Buffer.from([VERSION, 4, 0, IPV4, 0, 0, 0, 0, 0, 0]),
 };
 
-export function readSocksGreeting(from: Buffer): Read<{ readonly knowsLogin: boolean }> {
+export function readSocksGreeting(from: Buffer): ParseResult<{ readonly knowsLogin: boolean }> {
   const [version, methods] = from;
   if (version !== undefined && version !== VERSION) return 'malformed';
   if (methods === undefined || from.length < 2 + methods) return undefined;
@@ -33,7 +33,7 @@ export function readSocksGreeting(from: Buffer): Read<{ readonly knowsLogin: boo
   return { knowsLogin: from.subarray(2, bytes).includes(LOGIN_METHOD), bytes };
 }
 
-export function readSocksLogin(from: Buffer): Read<{ readonly user: string }> {
+export function readSocksLogin(from: Buffer): ParseResult<{ readonly user: string }> {
   const [version, userBytes] = from;
   if (version !== undefined && version !== LOGIN_VERSION) return 'malformed';
   if (userBytes === undefined) return undefined;
@@ -44,11 +44,11 @@ export function readSocksLogin(from: Buffer): Read<{ readonly user: string }> {
   return { user: from.toString('utf8', 2, 2 + userBytes), bytes };
 }
 
-export function readSocksRequest(from: Buffer): Read<{ readonly host: string }> {
+export function readSocksRequest(from: Buffer): ParseResult<{ readonly host: string }> {
   const [version, command, , type, first] = from;
   if (version !== undefined && version !== VERSION) return 'malformed';
   if (command !== undefined && command !== CONNECT) return 'malformed';
-  if (type !== undefined && type !== IPV4 && type !== NAME) return 'malformed';
+  if (type !== undefined && type !== IPV4 && type !== DOMAIN_NAME) return 'malformed';
   if (type === undefined || first === undefined) return undefined;
   const [start, end] = type === IPV4 ? [4, 8] : [5, 5 + first];
   const bytes = end + 2;

@@ -18,7 +18,7 @@ import { withTimeLimit } from './time-limit.ts';
 
 const READY_LIMIT_MS = 20_000;
 /** This must exceed the time that the supervisor allows a node to exit. */
-const ANSWER_LIMIT_MS = 60_000;
+const RESPONSE_LIMIT_MS = 60_000;
 const STOP_GRACE_MS = 2_000;
 const LAST_RESORT_LIMIT_MS = 25_000;
 
@@ -57,7 +57,7 @@ export class SupervisorClient implements AsyncDisposable {
   readonly #ready = Promise.withResolvers<void>();
   readonly #exited = Promise.withResolvers<void>();
   #nextId = 1;
-  #isEnding = false;
+  #isShuttingDown = false;
   #exitText: string | undefined;
   #disposal: Promise<void> | undefined;
 
@@ -81,14 +81,14 @@ export class SupervisorClient implements AsyncDisposable {
     });
     this.#child.on('error', (error) => {
       // Without a pid there will be no `exit` event.
-      if (this.#child.pid === undefined) this.#hasExited(`did not start: ${error.message}`);
+      if (this.#child.pid === undefined) this.#handleExit(`did not start: ${error.message}`);
     });
     this.#child.on('exit', (code, signal) => {
-      this.#hasExited(signal === null ? `exited with code ${code}` : `was killed by ${signal}`);
+      this.#handleExit(signal === null ? `exited with code ${code}` : `was killed by ${signal}`);
     });
     // Messages may still arrive after the exit event, but not after the channel closes.
     this.#child.on('disconnect', () => {
-      this.#isLost();
+      this.#handleLoss();
     });
     this.#ready.promise.catch(() => {}); // `start` handles the rejection.
   }
@@ -105,7 +105,7 @@ export class SupervisorClient implements AsyncDisposable {
       return client;
     } catch (error) {
       await client[Symbol.asyncDispose]();
-      throw error instanceof UserError ? error : client.#failed(error);
+      throw error instanceof UserError ? error : client.#supervisorError(error);
     }
   }
 
@@ -115,7 +115,7 @@ export class SupervisorClient implements AsyncDisposable {
 
   /** True once disposal has started. */
   get isEnding(): boolean {
-    return this.#isEnding;
+    return this.#isShuttingDown;
   }
 
   /** Returns the node's last reported pid, or undefined if the node is down. */
@@ -128,22 +128,22 @@ export class SupervisorClient implements AsyncDisposable {
    * @throws UserError (`infrastructure`) when the supervisor has exited or times out
    */
   async request<R extends Request>(request: R): Promise<ResultOf<R>> {
-    const isTooLate = this.#isEnding && request.type !== 'stop';
-    if (isTooLate || this.#exitText !== undefined) throw this.#failed(undefined);
+    const isTooLate = this.#isShuttingDown && request.type !== 'stop';
+    if (isTooLate || this.#exitText !== undefined) throw this.#supervisorError(undefined);
     const id = this.#nextId++;
     const waiting = Promise.withResolvers<SupervisorResult>();
     this.#waiting.set(id, waiting);
     const message: ToSupervisor = { id, request };
     this.#child.send(message, (error) => {
-      if (error) waiting.reject(this.#failed(error));
+      if (error) waiting.reject(this.#supervisorError(error));
     });
     try {
       const what = `the supervisor did not respond to '${request.type}'`;
       // The protocol determines the response type from the request type.
-      return (await withTimeLimit(waiting.promise, ANSWER_LIMIT_MS, what)) as ResultOf<R>;
+      return (await withTimeLimit(waiting.promise, RESPONSE_LIMIT_MS, what)) as ResultOf<R>;
     } catch (error) {
       if (error instanceof SupervisorFailure || error instanceof UserError) throw error;
-      throw this.#failed(error);
+      throw this.#supervisorError(error);
     } finally {
       this.#waiting.delete(id);
     }
@@ -160,7 +160,7 @@ export class SupervisorClient implements AsyncDisposable {
   }
 
   async #dispose(): Promise<void> {
-    this.#isEnding = true;
+    this.#isShuttingDown = true;
     try {
       await this.request({ type: 'stop', graceMs: STOP_GRACE_MS });
       await withTimeLimit(
@@ -205,18 +205,18 @@ export class SupervisorClient implements AsyncDisposable {
     }
   }
 
-  #hasExited(text: string): void {
+  #handleExit(text: string): void {
     this.#exitText = text;
-    const error = this.#failed(undefined);
+    const error = this.#supervisorError(undefined);
     this.#ready.reject(error);
     for (const waiting of this.#waiting.values()) waiting.reject(error);
     this.#exited.resolve();
-    this.#isLost();
+    this.#handleLoss();
   }
 
-  #isLost(): void {
+  #handleLoss(): void {
     // Disposal retries and reports any node that survives SIGKILL.
-    if (!this.#isEnding) void this.#killLeftovers().catch(() => {});
+    if (!this.#isShuttingDown) void this.#killLeftovers().catch(() => {});
   }
 
   /** Kills a dead supervisor's nodes, because paused ones cannot notice that stdin has closed. */
@@ -227,7 +227,7 @@ export class SupervisorClient implements AsyncDisposable {
         survivors.push(identity.pid);
       } else if (this.#running.delete(node)) {
         const { pid } = identity;
-        const isExpected = this.#isEnding;
+        const isExpected = this.#isShuttingDown;
         const unseen = { code: null, signal: null, isExpected, lastLines: [] };
         this.#onNodeEvent({ type: 'exited', node, pid, ...unseen });
       }
@@ -244,9 +244,10 @@ export class SupervisorClient implements AsyncDisposable {
     });
   }
 
-  #failed(cause: unknown): UserError {
-    const state = this.#exitText ?? (this.#isEnding ? 'is shutting down' : 'is not responding');
-    const why = this.#isEnding ? 'the cluster has been stopped' : 'no shutdown was requested';
+  #supervisorError(cause: unknown): UserError {
+    const state =
+      this.#exitText ?? (this.#isShuttingDown ? 'is shutting down' : 'is not responding');
+    const why = this.#isShuttingDown ? 'the cluster has been stopped' : 'no shutdown was requested';
     return new UserError({
       kind: 'infrastructure',
       code: 'GONG-E036',

@@ -15,7 +15,7 @@ import type {
 } from './protocol.ts';
 
 /** The time to wait for killed nodes before exiting anyway. */
-const GONE_LIMIT_MS = 25_000;
+const EXIT_LIMIT_MS = 25_000;
 
 const links = new LinkTable();
 const nodes = new NodeProcesses(send);
@@ -59,7 +59,7 @@ async function handle(request: Request): Promise<SupervisorResult> {
   }
 }
 
-async function answer({ id, request }: ToSupervisor): Promise<void> {
+async function respond({ id, request }: ToSupervisor): Promise<void> {
   let message: FromSupervisor;
   try {
     message = { type: 'done', id, result: await handle(request) };
@@ -86,12 +86,15 @@ function toFailure(error: unknown): Failure {
 }
 
 /** Kills all nodes and exits. Directories are removed only if the harness has died. */
-async function end(options: { harnessIsGone: boolean; exitCode: number }): Promise<void> {
+async function killNodesAndExit(options: {
+  harnessIsGone: boolean;
+  exitCode: number;
+}): Promise<void> {
   if (isEnding) return;
   isEnding = true;
   nodes.killAllNow();
   try {
-    await nodes.waitUntilGone(GONE_LIMIT_MS);
+    await nodes.waitUntilGone(EXIT_LIMIT_MS);
     if (options.harnessIsGone) {
       for (const directory of removeOnExit) await rm(directory, { recursive: true, force: true });
     }
@@ -100,21 +103,21 @@ async function end(options: { harnessIsGone: boolean; exitCode: number }): Promi
   }
 }
 
-process.on('disconnect', () => void end({ harnessIsGone: true, exitCode: 0 }));
+process.on('disconnect', () => void killNodesAndExit({ harnessIsGone: true, exitCode: 0 }));
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-  process.on(signal, () => void end({ harnessIsGone: false, exitCode: 0 }));
+  process.on(signal, () => void killNodesAndExit({ harnessIsGone: false, exitCode: 0 }));
 }
 process.on('uncaughtException', (error) => {
   process.stderr.write(`${error.stack ?? error.message}\n`);
-  void end({ harnessIsGone: false, exitCode: 70 });
+  void killNodesAndExit({ harnessIsGone: false, exitCode: 70 });
 });
 process.on('message', (message) => {
   // The harness is the same version of Gong, so its messages need no validation.
-  void answer(message as ToSupervisor);
+  void respond(message as ToSupervisor);
 });
 if (process.connected) {
   send({ type: 'ready' });
 } else {
   // The harness died while this module was loading, before the `disconnect` handler existed.
-  void end({ harnessIsGone: true, exitCode: 0 });
+  void killNodesAndExit({ harnessIsGone: true, exitCode: 0 });
 }

@@ -4,7 +4,7 @@ import type { Connection } from '../http/connection.ts';
 import { tryParseJson } from '../responses.ts';
 
 /** A key's value and the Raft index of its last modification. */
-interface Entry {
+interface KeyEntry {
   readonly value: string | null;
   /** 0 for a missing key, as Consul's compare-and-set expects. */
   readonly modifyIndex: number;
@@ -12,15 +12,15 @@ interface Entry {
   readonly holder?: { readonly session: string; readonly lockIndex: number };
 }
 
-type Answered =
+type ApiResult =
   | { readonly type: 'answer'; readonly status: number; readonly body: string }
   | { readonly type: 'refused' | 'unknown'; readonly error: string };
 
 /** The entries that a transaction returned, or the reason for its rollback. */
-type Transacted =
+type TransactionResult =
   | { readonly type: 'committed'; readonly results: readonly TxnResult[] }
   | { readonly type: 'rolled-back'; readonly error: string }
-  | Exclude<Answered, { readonly type: 'answer' }>;
+  | Exclude<ApiResult, { readonly type: 'answer' }>;
 
 interface TxnResult {
   readonly KV?: { readonly LockIndex?: unknown };
@@ -43,28 +43,30 @@ export class Api {
     key: string,
     readMode: string,
     endMs: number,
-  ): Promise<Entry | Exclude<Answered, { readonly type: 'answer' }>> {
+  ): Promise<KeyEntry | Exclude<ApiResult, { readonly type: 'answer' }>> {
     const mode = readMode === 'default' ? '' : `?${readMode}`;
-    const answer = await this.ask({ method: 'GET', path: `${pathOf(key)}${mode}` }, endMs);
-    if (answer.type !== 'answer') return answer;
-    if (answer.status === 404) return { value: null, modifyIndex: 0 };
-    return entryIn(answer.body) ?? { type: 'unknown', error: 'the response contains no key entry' };
+    const reply = await this.send({ method: 'GET', path: `${pathOf(key)}${mode}` }, endMs);
+    if (reply.type !== 'answer') return reply;
+    if (reply.status === 404) return { value: null, modifyIndex: 0 };
+    return (
+      parseKeyEntry(reply.body) ?? { type: 'unknown', error: 'the response contains no key entry' }
+    );
   }
 
   /** Applies the key-value operations atomically. */
-  async transact(operations: readonly object[], endMs: number): Promise<Transacted> {
+  async transact(operations: readonly object[], endMs: number): Promise<TransactionResult> {
     const body = JSON.stringify(operations.map((KV) => ({ KV })));
-    const answer = await this.ask({ method: 'PUT', path: '/v1/txn', body }, endMs);
-    if (answer.type !== 'answer') return answer;
-    const response = tryParseJson(answer.body) as TxnResponse | null | undefined;
+    const reply = await this.send({ method: 'PUT', path: '/v1/txn', body }, endMs);
+    if (reply.type !== 'answer') return reply;
+    const response = tryParseJson(reply.body) as TxnResponse | null | undefined;
     const error = response?.Errors?.[0]?.What;
     if (typeof error === 'string') return { type: 'rolled-back', error };
     const results = response?.Results;
-    if (answer.status !== 200 || results === undefined) return unexpected(answer.body);
+    if (reply.status !== 200 || results === undefined) return unexpected(reply.body);
     return { type: 'committed', results: Array.isArray(results) ? results : [] };
   }
 
-  async ask(request: HttpRequest, endMs: number): Promise<Answered> {
+  async send(request: HttpRequest, endMs: number): Promise<ApiResult> {
     const leftNs = (endMs - performance.now()) * 1e6;
     if (leftNs <= 0) return { type: 'refused', error: 'timed out before sending' };
     const result = await this.#connection.exchange(request, leftNs);
@@ -94,7 +96,7 @@ export function unexpected(body: string): { readonly type: 'unknown'; readonly e
   return { type: 'unknown', error: `unexpected response: ${body.slice(0, 200)}` };
 }
 
-function entryIn(body: string): Entry | undefined {
+function parseKeyEntry(body: string): KeyEntry | undefined {
   const entries = tryParseJson(body) as readonly Readonly<Record<string, unknown>>[] | undefined;
   const { Value, ModifyIndex: modifyIndex, Session: session, LockIndex } = entries?.[0] ?? {};
   if (typeof modifyIndex !== 'number') return undefined;
@@ -114,20 +116,22 @@ function entryIn(body: string): Entry | undefined {
  * - "rpc error making call: EOF", "… connection reset by peer", "… i/o deadline reached": the
  *   leader may have received the request before the connection broke.
  */
-const DEFINITE: ReadonlyMap<string, string> = new Map([
+const DEFINITE_ERRORS: ReadonlyMap<string, string> = new Map([
   ['No cluster leader', 'the request was not forwarded to any server'],
   ['Raft leader not found in server lookup mapping', 'the request was not forwarded to any server'],
   ['node is not the leader', 'Raft rejected the request before appending it to any log'],
 ]);
 
 /** The prefix that a server adds to an error from the leader. */
-const FORWARDED = 'rpc error making call: ';
+const FORWARDED_PREFIX = 'rpc error making call: ';
 /** The server had no connection to the leader, so it could not forward the request. */
-const NOT_FORWARDED = 'rpc error getting client: ';
+const NOT_FORWARDED_PREFIX = 'rpc error getting client: ';
 
 /** Returns whether this error proves that the request did not take effect. */
 function isDefinite(text: string): boolean {
   const own = text.trim();
-  if (own.startsWith(NOT_FORWARDED)) return true;
-  return DEFINITE.has(own.startsWith(FORWARDED) ? own.slice(FORWARDED.length) : own);
+  if (own.startsWith(NOT_FORWARDED_PREFIX)) return true;
+  return DEFINITE_ERRORS.has(
+    own.startsWith(FORWARDED_PREFIX) ? own.slice(FORWARDED_PREFIX.length) : own,
+  );
 }

@@ -8,15 +8,17 @@ const WRITE: Invocation = { f: 'write', key: 'a/b', value: 5 };
 const READ: Invocation = { f: 'read', key: 'k', value: null };
 const CAS: Invocation = { f: 'cas', key: 'k', value: [5, 6] };
 /** A generous timeout for requests that are expected to finish. */
-const IN_TIME = 60 * SECOND;
+const GENEROUS_TIMEOUT_NS = 60 * SECOND;
 
 const entry = (value: unknown): string =>
   JSON.stringify([
     { Value: Buffer.from(JSON.stringify(value)).toString('base64'), ModifyIndex: 42 },
   ]);
 
-async function answering(...answers: Parameters<typeof startAnswering>[0]): Promise<RudeServer> {
-  const server = await startAnswering(answers);
+async function startScriptedServer(
+  ...responses: Parameters<typeof startAnswering>[0]
+): Promise<RudeServer> {
+  const server = await startAnswering(responses);
   onTestFinished(() => server[Symbol.asyncDispose]());
   return server;
 }
@@ -29,15 +31,15 @@ async function invoke(
   const model = ['acquire', 'release'].includes(invocation.f) ? 'lease-lock' : 'cas-register';
   const options = { readMode, model, inSessions: false };
   await using client = makeConsulTarget().connect(url, options);
-  return await client.invoke(invocation, IN_TIME);
+  return await client.invoke(invocation, GENEROUS_TIMEOUT_NS);
 }
 
 test('a write without a complete response has an unknown outcome and is not retried', async () => {
-  const dropped = await answering((socket) => socket.destroy());
+  const dropped = await startScriptedServer((socket) => socket.destroy());
   expect(await invoke(dropped, WRITE)).toMatchObject({ type: 'info' });
   expect(dropped.seen).toHaveLength(1);
   expect(dropped.accepted()).toBe(1);
-  const torn = await answering((socket) =>
+  const torn = await startScriptedServer((socket) =>
     socket.end('HTTP/1.1 200 OK\r\ncontent-length: 4\r\n\r\ntr'),
   );
   expect(await invoke(torn, WRITE)).toMatchObject({ type: 'info' });
@@ -45,21 +47,21 @@ test('a write without a complete response has an unknown outcome and is not retr
 });
 
 test('a write that was never sent fails', async () => {
-  const server = await answering();
+  const server = await startScriptedServer();
   await server[Symbol.asyncDispose]();
   expect(await invoke(server, WRITE)).toMatchObject({ type: 'fail' });
 });
 
 test('a connection that closes after a response does not affect the next request', async () => {
-  const server = await answering(
+  const server = await startScriptedServer(
     (socket) => socket.end(answerText(200, 'true')),
     answerText(200, 'true'),
   );
   const options = { readMode: 'default', model: 'register', inSessions: false };
   await using client = makeConsulTarget().connect(server.url, options);
-  expect(await client.invoke(WRITE, IN_TIME)).toEqual({ type: 'ok', value: 5 });
+  expect(await client.invoke(WRITE, GENEROUS_TIMEOUT_NS)).toEqual({ type: 'ok', value: 5 });
   await server.idle();
-  expect(await client.invoke(WRITE, IN_TIME)).toEqual({ type: 'ok', value: 5 });
+  expect(await client.invoke(WRITE, GENEROUS_TIMEOUT_NS)).toEqual({ type: 'ok', value: 5 });
   expect(server.seen).toHaveLength(2);
   expect(server.seen[1]).toMatch(/^PUT \/v1\/kv\/a%2Fb HTTP.*\r\n\r\n5$/s);
 });
@@ -73,7 +75,7 @@ test.each([
   ['info', 'rpc error making call: EOF'],
   ['info', 'what nobody has ever heard of'],
 ])('a write completes as %s after the response 500 %s', async (type, text) => {
-  const server = await answering(answerText(500, text));
+  const server = await startScriptedServer(answerText(500, text));
   expect(await invoke(server, WRITE)).toEqual({ type, error: `500 ${text}` });
   expect(server.seen).toHaveLength(1);
 });
@@ -83,38 +85,38 @@ test.each([
   ['consistent', '/v1/kv/k?consistent'],
   ['stale', '/v1/kv/k?stale'],
 ])('a read in mode %s requests %s', async (readMode, path) => {
-  const server = await answering(answerText(200, entry(7)));
+  const server = await startScriptedServer(answerText(200, entry(7)));
   expect(await invoke(server, READ, readMode)).toEqual({ type: 'ok', value: 7 });
   expect(server.seen[0]).toContain(`GET ${path} HTTP`);
 });
 
 test('an empty 404 reads as a missing key, but a 404 with a body has an unknown outcome', async () => {
-  expect(await invoke(await answering(answerText(404, '')), READ)).toEqual({
+  expect(await invoke(await startScriptedServer(answerText(404, '')), READ)).toEqual({
     type: 'ok',
     value: null,
   });
-  const stranger = await answering(answerText(404, 'no such page'));
+  const stranger = await startScriptedServer(answerText(404, 'no such page'));
   expect(await invoke(stranger, READ)).toMatchObject({ type: 'info' });
 });
 
 test('compare-and-set sends the modify index of the value that it read', async () => {
-  const server = await answering(answerText(200, entry(5)), answerText(200, 'true'));
+  const server = await startScriptedServer(answerText(200, entry(5)), answerText(200, 'true'));
   expect(await invoke(server, CAS, 'stale')).toEqual({ type: 'ok', value: [5, 6] });
   expect(server.seen[0]).toContain('GET /v1/kv/k?consistent HTTP');
   expect(server.seen[1]).toContain('PUT /v1/kv/k?cas=42 HTTP');
 });
 
 test('compare-and-set that reads a different value reports a mismatch and sends no write', async () => {
-  const server = await answering(answerText(200, entry(1)));
+  const server = await startScriptedServer(answerText(200, entry(1)));
   expect(await invoke(server, CAS)).toEqual({ type: 'ok', value: [5, 6], applied: false });
   expect(server.seen).toHaveLength(1);
 });
 
 test('compare-and-set has an unknown outcome only after its write was sent', async () => {
-  expect(await invoke(await answering(), CAS)).toMatchObject({ type: 'fail' });
-  const overtaken = await answering(answerText(200, entry(5)), answerText(200, 'false'));
+  expect(await invoke(await startScriptedServer(), CAS)).toMatchObject({ type: 'fail' });
+  const overtaken = await startScriptedServer(answerText(200, entry(5)), answerText(200, 'false'));
   expect(await invoke(overtaken, CAS)).toMatchObject({ type: 'fail' });
-  const dropped = await answering(answerText(200, entry(5)));
+  const dropped = await startScriptedServer(answerText(200, entry(5)));
   expect(await invoke(dropped, CAS)).toMatchObject({ type: 'info' });
   expect(dropped.seen).toHaveLength(2);
 });
@@ -128,7 +130,7 @@ test.each([
   [answerText(200, 'true'), 'info'],
   [answerText(409, '{"Results":null}'), 'info'],
 ])('compare-and-delete checks the index in a transaction: %j is %s', async (response, type) => {
-  const server = await answering(answerText(200, entry(5)), response);
+  const server = await startScriptedServer(answerText(200, entry(5)), response);
   expect(await invoke(server, { ...CAS, value: [5, null] })).toMatchObject({ type });
   expect(server.seen[1]).toContain(
     '[{"KV":{"Verb":"check-index","Key":"k","Index":42}},{"KV":{"Verb":"delete","Key":"k"}}]',
@@ -139,9 +141,9 @@ const ACQUIRE: Invocation = { f: 'acquire', key: 'k', value: 1_000 };
 const SESSION = answerText(200, '{"ID":"s"}');
 
 test('an acquire has an unknown outcome only after the lock request was sent', async () => {
-  const early = await answering((socket) => socket.destroy());
+  const early = await startScriptedServer((socket) => socket.destroy());
   expect(await invoke(early, ACQUIRE)).toMatchObject({ type: 'fail' });
-  const late = await answering(SESSION, (socket) => socket.destroy());
+  const late = await startScriptedServer(SESSION, (socket) => socket.destroy());
   expect(await invoke(late, ACQUIRE)).toMatchObject({ type: 'info' });
   expect(late.seen).toHaveLength(2);
   // Gong did not start this server, so Consul's default minimum TTL applies.
@@ -149,7 +151,7 @@ test('an acquire has an unknown outcome only after the lock request was sent', a
 });
 
 test("the client registers the sessions' catalog node when it is missing", async () => {
-  const server = await answering(
+  const server = await startScriptedServer(
     answerText(500, 'rpc error making call: apply failed: Missing node registration'),
     answerText(200, 'true'),
     SESSION,
@@ -165,14 +167,14 @@ test.each([
   ['invalid session "s"', { type: 'fail' }],
 ])('an acquire that is rolled back with %s gives %o', async (What, completion) => {
   const rolledBack = answerText(409, JSON.stringify({ Errors: [{ What }] }));
-  const server = await answering(SESSION, rolledBack, (socket) => socket.destroy());
+  const server = await startScriptedServer(SESSION, rolledBack, (socket) => socket.destroy());
   expect(await invoke(server, ACQUIRE)).toMatchObject(completion);
   expect(server.seen[2]).toContain('/v1/session/destroy/s ');
 });
 
 test('a release checks its token with a consistent read and is unknown without a response', async () => {
   const held = answerText(200, '[{"ModifyIndex":9,"LockIndex":3,"Session":"s"}]');
-  const server = await answering(held, (socket) => socket.destroy());
+  const server = await startScriptedServer(held, (socket) => socket.destroy());
   const release = { f: 'release', key: 'k', value: 3 };
   expect(await invoke(server, release, 'stale')).toMatchObject({ type: 'info' });
   expect(server.seen.map((text) => text.split(' ')[1])).toEqual([

@@ -28,7 +28,7 @@ export function connectTo(
   server: Server,
 ): Client {
   const connection = new Connection(url);
-  const requests = new Requests(new Api(connection), readMode, server);
+  const requests = new ConsulOperations(new Api(connection), readMode, server);
   return {
     async invoke(invocation, deadlineNs) {
       const call = callOf(model, invocation);
@@ -43,7 +43,7 @@ export function connectTo(
   };
 }
 
-class Requests {
+class ConsulOperations {
   readonly #api: Api;
   readonly #locks: Locks;
   readonly #readMode: string;
@@ -60,8 +60,8 @@ class Requests {
   attempt(call: Call, endMs: number): Promise<Attempted> | undefined {
     if (call.type === 'read') return call.of === 'value' ? this.#read(call.key, endMs) : undefined;
     const { command } = call;
-    if (command.type === 'put') return this.#change(putOf(command.key, command.value), endMs);
-    if (command.type === 'delete') return this.#change(deletionOf(command.key), endMs);
+    if (command.type === 'put') return this.#change(putRequest(command.key, command.value), endMs);
+    if (command.type === 'delete') return this.#change(deleteRequest(command.key), endMs);
     if (command.type === 'acquire' || command.type === 'renew' || command.type === 'release') {
       return this.#locks.attempt(command, endMs);
     }
@@ -78,10 +78,10 @@ class Requests {
 
   /** Sends an unconditional write. */
   async #change(request: HttpRequest, endMs: number): Promise<Attempted> {
-    const answer = await this.#api.ask(request, endMs);
-    if (answer.type !== 'answer') return answer;
-    if (answer.body.trim() === 'true') return done(true);
-    return unexpected(answer.body);
+    const response = await this.#api.send(request, endMs);
+    if (response.type !== 'answer') return response;
+    if (response.body.trim() === 'true') return done(true);
+    return unexpected(response.body);
   }
 
   /**
@@ -103,12 +103,12 @@ class Requests {
     if (read.value !== from) return done(false);
     if (to === null)
       return from === null ? done(true) : this.#deleteVersion(key, read.modifyIndex, endMs);
-    const request = putOf(key, to);
+    const request = putRequest(key, to);
     const path = `${request.path}?cas=${read.modifyIndex}`;
-    const answer = await this.#api.ask({ ...request, path }, endMs);
-    if (answer.type !== 'answer') return answer;
-    if (answer.body.trim() === 'true') return done(true);
-    return answer.body.trim() === 'false' ? CONFLICT : unexpected(answer.body);
+    const response = await this.#api.send({ ...request, path }, endMs);
+    if (response.type !== 'answer') return response;
+    if (response.body.trim() === 'true') return done(true);
+    return response.body.trim() === 'false' ? CONFLICT : unexpected(response.body);
   }
 
   /**
@@ -126,10 +126,10 @@ class Requests {
   }
 }
 
-function putOf(key: string, body: string): HttpRequest {
+function putRequest(key: string, body: string): HttpRequest {
   return { method: 'PUT', path: pathOf(key), body };
 }
 
-function deletionOf(key: string): HttpRequest {
+function deleteRequest(key: string): HttpRequest {
   return { method: 'DELETE', path: pathOf(key) };
 }

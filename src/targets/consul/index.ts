@@ -8,13 +8,13 @@ import { SESSION_SECONDS_MIN } from './locks.ts';
 import { Prober } from './probe.ts';
 import { consulSettings } from './settings.ts';
 
-const KEEPER = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
+const WRAPPER_PATH = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
 
 /** Creates the target for Consul's key-value store, which uses the HTTP API. */
 export function makeConsulTarget(): Target & LaunchableTarget {
   const prober = new Prober();
   let hasGrpcTls: boolean | undefined;
-  let sessionSecondsMin: number = SESSION_SECONDS_MIN.usual;
+  let sessionSecondsMin: number = SESSION_SECONDS_MIN.default;
   return {
     name: 'consul',
     readModes: ['default', 'consistent', 'stale'],
@@ -28,7 +28,11 @@ export function makeConsulTarget(): Target & LaunchableTarget {
       sessionSecondsMin = SESSION_SECONDS_MIN.launched;
       const program = requireProgram('consul', request.version);
       hasGrpcTls ??= hasGrpcTlsPort(program);
-      return consulNode(request, { program, hasGrpcTls, keeper: [process.execPath, KEEPER] });
+      return consulNode(request, {
+        program,
+        hasGrpcTls,
+        wrapper: [process.execPath, WRAPPER_PATH],
+      });
     },
     container: {
       image: 'consul',

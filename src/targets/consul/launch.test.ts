@@ -22,7 +22,7 @@ const REQUEST: LaunchRequest = {
 const launch = (request: LaunchRequest) =>
   consulNode(request, {
     program: { file: '/bin/consul', env: {}, isFetched: false },
-    keeper: ['node', 'wrapper.ts'],
+    wrapper: ['node', 'wrapper.ts'],
   });
 
 test("with direct links, Consul nodes join each other's gossip addresses", () => {
@@ -47,9 +47,10 @@ test('with link proxies, the relay identifies each Consul node by its listen add
     proxy: 'socks5://n1:gong@127.0.0.1:7110',
     hosts: { n1: '192.0.2.1', n2: '192.0.2.2' },
   };
-  const keptBy = (request: LaunchRequest): KeptConsul => JSON.parse(launch(request).args[1] ?? '');
-  const one = keptBy({ ...REQUEST, common });
-  const other = keptBy({
+  const wrapperArgument = (request: LaunchRequest): KeptConsul =>
+    JSON.parse(launch(request).args[1] ?? '');
+  const one = wrapperArgument({ ...REQUEST, common });
+  const other = wrapperArgument({
     ...REQUEST,
     node: n2,
     peers: [{ id: n1, host: '127.0.0.1', port: 7_105 }],

@@ -19,7 +19,7 @@ export interface ConsulNodeParts {
   /** True for Consul 1.14 and later (see `hasGrpcTlsPort`). */
   readonly hasGrpcTls?: boolean;
   /** The command that runs `wrapper.ts`. */
-  readonly keeper: readonly [command: string, program: string];
+  readonly wrapper: readonly [command: string, program: string];
 }
 
 /**
@@ -31,7 +31,7 @@ export interface ConsulNodeParts {
  */
 export function consulNode(
   request: LaunchRequest,
-  { program, keeper, hasGrpcTls = false }: ConsulNodeParts,
+  { program, wrapper, hasGrpcTls = false }: ConsulNodeParts,
 ): LaunchSpec {
   const { peerPort, peers } = request;
   const { file: command, env } = program;
@@ -41,28 +41,28 @@ export function consulNode(
   if (addresses === undefined) {
     // With direct links there is no relay, and each node has its own port.
     const own = directAddress(peerPort);
-    const others = peers.map(({ port }) => gossipAt(directAddress(port)));
-    const args = argsOf(request, { listens: own.host, announced: own, others });
+    const others = peers.map(({ port }) => gossipAddress(directAddress(port)));
+    const args = buildArgs(request, { listens: own.host, announced: own, others });
     return { command, args: [...args, ...versionArgs], env };
   }
   const { announcedBy, sourceOf, planFor } = addresses;
   const announced = announcedBy(request.node);
   const listens = sourceOf(request.node);
-  const others = peers.map(({ id }) => gossipAt(announcedBy(id)));
-  const kept: KeptConsul = {
+  const others = peers.map(({ id }) => gossipAddress(announcedBy(id)));
+  const launch: KeptConsul = {
     command,
-    args: [...argsOf(request, { listens, announced, others }), ...versionArgs],
+    args: [...buildArgs(request, { listens, announced, others }), ...versionArgs],
     env,
     relay: planFor({ host: listens, port: announced.port }),
   };
-  return { command: keeper[0], args: [keeper[1], JSON.stringify(kept)], env: {} };
+  return { command: wrapper[0], args: [wrapper[1], JSON.stringify(launch)], env: {} };
 }
 
 /** In a container each node has its own address, and the cluster filters its packets. */
 export function consulInContainer(request: LaunchRequest): LaunchSpec {
   const { host, peerPort: port, peers } = request;
-  const addresses = { listens: host, announced: { host, port }, others: peers.map(gossipAt) };
-  return { command: 'consul', args: argsOf(request, addresses), env: {} };
+  const addresses = { listens: host, announced: { host, port }, others: peers.map(gossipAddress) };
+  return { command: 'consul', args: buildArgs(request, addresses), env: {} };
 }
 
 /**
@@ -81,7 +81,7 @@ function gossipPort(serverPort: number): number {
   return serverPort - 1;
 }
 
-function gossipAt({ host, port }: Place): string {
+function gossipAddress({ host, port }: Place): string {
   return `${host}:${gossipPort(port)}`;
 }
 
@@ -92,7 +92,7 @@ interface Addresses {
   readonly others: readonly string[];
 }
 
-function argsOf(
+function buildArgs(
   { node, dataDir, host, clientPort, initial, settings }: LaunchRequest,
   { listens, announced, others }: Addresses,
 ): readonly string[] {

@@ -8,7 +8,7 @@ type Command = Extract<Call, { type: 'command' }>['command'];
 type LockCommand = Extract<Command, { type: 'acquire' | 'renew' | 'release' }>;
 
 /** Consul rejects sessions with a shorter TTL, unless `session_ttl_min` is set. */
-export const SESSION_SECONDS_MIN = { usual: 10, launched: 1 } as const;
+export const SESSION_SECONDS_MIN = { default: 10, launched: 1 } as const;
 
 /**
  * The catalog node that owns all sessions. Consul invalidates a session when its node is deregistered, which
@@ -69,7 +69,7 @@ export class Locks {
   }
 
   /** Creates a session, registering `SESSION_NODE` in the catalog first if it is missing. */
-  async #createSession(ttlMs: number, endMs: number): ReturnType<Api['ask']> {
+  async #createSession(ttlMs: number, endMs: number): ReturnType<Api['send']> {
     const seconds = Math.max(this.#secondsMin, Math.ceil(ttlMs / 1000));
     const session = {
       Name: 'gong',
@@ -90,22 +90,25 @@ export class Locks {
   }
 
   async #renew(session: string, ttlMs: number, endMs: number): Promise<Attempted> {
-    const answer = await this.#put(`/v1/session/renew/${encodeURIComponent(session)}`, endMs);
-    if (answer.type !== 'answer') return answer;
+    const response = await this.#put(`/v1/session/renew/${encodeURIComponent(session)}`, endMs);
+    if (response.type !== 'answer') return response;
     const ttl = (
-      tryParseJson(answer.body) as readonly { readonly TTL?: unknown }[] | undefined
+      tryParseJson(response.body) as readonly { readonly TTL?: unknown }[] | undefined
     )?.[0]?.TTL;
-    if (typeof ttl !== 'string') return unexpected(answer.body);
+    if (typeof ttl !== 'string') return unexpected(response.body);
     if ((ttl === '') === ttlMs >= EXPIRY_MS_MAX) return done(true);
     // The lock is unchanged.
     return { type: 'refused', error: 'a renewal cannot change whether a session expires' };
   }
 
   async #release(key: string, session: string, endMs: number): Promise<Attempted> {
-    const answer = await this.#put(`${pathOf(key)}?release=${encodeURIComponent(session)}`, endMs);
-    if (answer.type !== 'answer') return answer;
-    const isReleased = tryParseJson(answer.body);
-    if (typeof isReleased !== 'boolean') return unexpected(answer.body);
+    const response = await this.#put(
+      `${pathOf(key)}?release=${encodeURIComponent(session)}`,
+      endMs,
+    );
+    if (response.type !== 'answer') return response;
+    const isReleased = tryParseJson(response.body);
+    if (typeof isReleased !== 'boolean') return unexpected(response.body);
     if (isReleased) await this.#destroy(session, endMs);
     return done(isReleased);
   }
@@ -115,8 +118,8 @@ export class Locks {
     await this.#put(`/v1/session/destroy/${encodeURIComponent(session)}`, endMs);
   }
 
-  #put(path: string, endMs: number, json?: object): ReturnType<Api['ask']> {
+  #put(path: string, endMs: number, json?: object): ReturnType<Api['send']> {
     const body = json === undefined ? '' : JSON.stringify(json);
-    return this.#api.ask({ method: 'PUT', path, body }, endMs);
+    return this.#api.send({ method: 'PUT', path, body }, endMs);
   }
 }

@@ -38,7 +38,7 @@ describe.runIf(await present('consul'))('a Consul cluster of three servers', () 
     );
     for (const node of NODES) {
       await vi.waitFor(
-        async () => expect(await ask(node, 'write', 0)).toMatchObject({ type: 'ok' }),
+        async () => expect(await invoke(node, 'write', 0)).toMatchObject({ type: 'ok' }),
         WAIT,
       );
     }
@@ -48,7 +48,7 @@ describe.runIf(await present('consul'))('a Consul cluster of three servers', () 
     rmSync(directory, { recursive: true, force: true });
   });
 
-  async function ask(
+  async function invoke(
     node: NodeId,
     f: string,
     value: Json = null,
@@ -69,14 +69,14 @@ describe.runIf(await present('consul'))('a Consul cluster of three servers', () 
 
   test('a key can be written, compared and deleted through any server', async () => {
     const [n1, n2, n3] = NODES as [NodeId, NodeId, NodeId];
-    expect(await ask(n1, 'write', null)).toMatchObject({ type: 'ok' });
-    expect(await ask(n2, 'read')).toMatchObject({ type: 'ok', value: null });
-    expect(await ask(n3, 'cas', [null, 1])).toEqual({ type: 'ok', value: [null, 1] });
-    expect(await ask(n1, 'cas', [null, 2])).toMatchObject({ applied: false });
-    expect(await ask(n2, 'cas', [1, 3])).toEqual({ type: 'ok', value: [1, 3] });
-    expect(await ask(n3, 'read')).toMatchObject({ value: 3 });
-    expect(await ask(n1, 'cas', [3, null])).toEqual({ type: 'ok', value: [3, null] });
-    expect(await ask(n2, 'read')).toMatchObject({ value: null });
+    expect(await invoke(n1, 'write', null)).toMatchObject({ type: 'ok' });
+    expect(await invoke(n2, 'read')).toMatchObject({ type: 'ok', value: null });
+    expect(await invoke(n3, 'cas', [null, 1])).toEqual({ type: 'ok', value: [null, 1] });
+    expect(await invoke(n1, 'cas', [null, 2])).toMatchObject({ applied: false });
+    expect(await invoke(n2, 'cas', [1, 3])).toEqual({ type: 'ok', value: [1, 3] });
+    expect(await invoke(n3, 'read')).toMatchObject({ value: 3 });
+    expect(await invoke(n1, 'cas', [3, null])).toEqual({ type: 'ok', value: [3, null] });
+    expect(await invoke(n2, 'read')).toMatchObject({ value: null });
   });
 
   async function lock(at: number, f: string, value: Json, key = 'a/lock'): Promise<Completion> {
@@ -126,8 +126,8 @@ describe.runIf(await present('consul'))('a Consul cluster of three servers', () 
 
   test('at most one of several clients deletes a value by compare-and-set', async () => {
     for (let value = 10; value < 15; value++) {
-      await ask(nodeId('n1'), 'write', value);
-      const all = await Promise.all(NODES.map((node) => ask(node, 'cas', [value, null])));
+      await invoke(nodeId('n1'), 'write', value);
+      const all = await Promise.all(NODES.map((node) => invoke(node, 'cas', [value, null])));
       const applied = all.filter((one) => one.type === 'ok' && one.applied !== false);
       expect(applied.length).toBeLessThanOrEqual(1);
     }
@@ -148,7 +148,7 @@ describe.runIf(await present('consul'))('a Consul cluster of three servers', () 
 
   test('a partitioned leader is replaced and serves only stale reads', async () => {
     const cutOff = await vi.waitFor(leader, WAIT);
-    expect(await ask(cutOff, 'write', 1)).toMatchObject({ type: 'ok' });
+    expect(await invoke(cutOff, 'write', 1)).toMatchObject({ type: 'ok' });
     const links = defined(cluster.links, 'the cluster has link proxies');
     const others = NODES.filter((node) => node !== cutOff);
     const both = others.flatMap((other) => [
@@ -159,18 +159,18 @@ describe.runIf(await present('consul'))('a Consul cluster of three servers', () 
       await using _cut = await links.cut(both);
       const other = defined(others[0], 'the cluster has three nodes');
       await vi.waitFor(
-        async () => expect(await ask(other, 'write', 2)).toMatchObject({ type: 'ok' }),
+        async () => expect(await invoke(other, 'write', 2)).toMatchObject({ type: 'ok' }),
         WAIT,
       );
-      expect(await ask(cutOff, 'read', null, 'stale')).toEqual({
+      expect(await invoke(cutOff, 'read', null, 'stale')).toEqual({
         type: 'ok',
         value: 1,
         servedBy: cutOff,
       });
-      expect(await ask(cutOff, 'read')).not.toMatchObject({ type: 'ok' });
+      expect(await invoke(cutOff, 'read')).not.toMatchObject({ type: 'ok' });
     }
     await vi.waitFor(
-      async () => expect(await ask(cutOff, 'read')).toMatchObject({ value: 2 }),
+      async () => expect(await invoke(cutOff, 'read')).toMatchObject({ value: 2 }),
       WAIT,
     );
   });

@@ -4,6 +4,6 @@ import { runToEnd } from '../relay/run-to-end.ts';
 import type { KeptConsul } from './launch.ts';
 
 // Gong generated this argument, so it needs no validation.
-const kept = JSON.parse(process.argv[2] ?? '') as KeptConsul;
-await startRelay(kept.relay);
-await runToEnd(kept);
+const launch = JSON.parse(process.argv[2] ?? '') as KeptConsul;
+await startRelay(launch.relay);
+await runToEnd(launch);

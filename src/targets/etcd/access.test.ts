@@ -21,7 +21,7 @@ vi.setConfig({ testTimeout: 120_000 });
 const WAIT = { timeout: 60_000, interval: 100 };
 const PASSWORD = 'correct-horse-battery';
 
-function place(): string {
+function temporaryDirectory(): string {
   const directory = mkdtempSync(path.join(tmpdir(), 'gong-access-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   return directory;
@@ -33,7 +33,7 @@ async function startEtcd(scheme: 'http' | 'https', flags: readonly string[] = []
     (port, i) => `${i === 0 ? scheme : 'http'}://127.0.0.1:${port}`,
   ) as [string, string];
   const args = [
-    `--data-dir=${place()}`,
+    `--data-dir=${temporaryDirectory()}`,
     `--listen-client-urls=${url}`,
     `--advertise-client-urls=${url}`,
     `--listen-peer-urls=${peerUrl}`,
@@ -57,16 +57,16 @@ async function startEtcd(scheme: 'http' | 'https', flags: readonly string[] = []
 }
 
 /** Creates users and enables authentication. */
-async function secure(url: string, access: Access = openAccess()): Promise<void> {
+async function enableAuthentication(url: string, access: Access = openAccess()): Promise<void> {
   await using gateway = new Gateway(url, access);
-  const ask = async (what: string, body: object): Promise<void> => {
+  const send = async (what: string, body: object): Promise<void> => {
     const result = await gateway.ask(`/v3/auth/${what}`, body, 20 * SECOND);
     expect(result).toMatchObject({ type: 'answer' });
   };
-  await vi.waitFor(() => ask('user/add', { name: 'root', password: PASSWORD }), WAIT);
-  await ask('user/add', { name: 'guest', password: PASSWORD });
-  await ask('user/grant', { user: 'root', role: 'root' });
-  await ask('enable', {});
+  await vi.waitFor(() => send('user/add', { name: 'root', password: PASSWORD }), WAIT);
+  await send('user/add', { name: 'guest', password: PASSWORD });
+  await send('user/grant', { user: 'root', role: 'root' });
+  await send('enable', {});
 }
 
 function targetWith(settings: Readonly<Record<string, string>>) {
@@ -85,11 +85,11 @@ const refusal = (why: string) =>
 describe.runIf(await present('etcd'))('an etcd cluster with authentication', () => {
   test('a cluster with users serves valid credentials, and the probe explains each rejection', async () => {
     const { url, restart } = await startEtcd('http');
-    await secure(url);
+    await enableAuthentication(url);
     const probe = (settings: Readonly<Record<string, string>>) =>
       targetWith(settings).probe(url, 20 * SECOND);
     await expect(probe({})).rejects.toThrow(refusal('requires a user'));
-    const passwordFile = path.join(place(), 'password');
+    const passwordFile = path.join(temporaryDirectory(), 'password');
     const as = (name: string, password = PASSWORD) => {
       writeFileSync(passwordFile, `${password}\n`);
       return { 'etcd.user': name, 'etcd.passwordFile': passwordFile };
@@ -101,13 +101,13 @@ describe.runIf(await present('etcd'))('an etcd cluster with authentication', () 
     expect(await target.probe(url, 20 * SECOND)).toMatchObject({ role: 'leader' });
     const options = { readMode: 'linearizable', model: 'append-list', inSessions: false };
     await using client = target.connect(url, options);
-    const ask = (f: string, value: Json) => client.invoke({ f, key: 'k', value }, 20 * SECOND);
-    expect(await ask('append', 1)).toMatchObject({ type: 'ok' });
-    expect(await ask('watch', null)).toMatchObject({ type: 'ok', value: [1] });
+    const send = (f: string, value: Json) => client.invoke({ f, key: 'k', value }, 20 * SECOND);
+    expect(await send('append', 1)).toMatchObject({ type: 'ok' });
+    expect(await send('watch', null)).toMatchObject({ type: 'ok', value: [1] });
     // A restarted member may have forgotten its auth tokens.
     await restart();
     await vi.waitFor(async () => {
-      expect(await ask('watch', null)).toMatchObject({ type: 'ok', value: [1] });
+      expect(await send('watch', null)).toMatchObject({ type: 'ok', value: [1] });
     }, WAIT);
   });
 
@@ -143,28 +143,28 @@ describe.runIf(await present('etcd'))('an etcd cluster with authentication', () 
     // The gateway would use the certificate's common name as the user name.
     vi.stubEnv('ETCDCTL_PASSWORD', PASSWORD);
     onTestFinished(() => void vi.unstubAllEnvs());
-    await secure(url, readAccess(parseTunables(own)));
+    await enableAuthentication(url, readAccess(parseTunables(own)));
     const both = probe({ ...own, 'etcd.user': 'root' });
     await expect(both).rejects.toThrow(refusal('common name'));
   });
 
   test('the etcd password appears neither in the output nor in the run directory', async () => {
     const { url } = await startEtcd('http');
-    await secure(url);
-    const directory = place();
-    const door = path.resolve(import.meta.dirname, '../../cli/gong.mjs');
+    await enableAuthentication(url);
+    const directory = temporaryDirectory();
+    const entryPoint = path.resolve(import.meta.dirname, '../../cli/gong.mjs');
     const flags = ['--target', 'etcd', '--endpoints', url, '--duration', '2s', '--nemesis', 'none'];
-    const gong = spawn(process.execPath, [door, 'run', ...flags, '--set', 'etcd.user=root'], {
+    const gong = spawn(process.execPath, [entryPoint, 'run', ...flags, '--set', 'etcd.user=root'], {
       cwd: directory,
       env: { ...process.env, ETCDCTL_PASSWORD: PASSWORD },
       stdio: ['ignore', 'pipe', 'pipe'],
     });
     onTestFinished(() => void gong.kill('SIGKILL'));
-    let said = '';
-    for (const stream of [gong.stdout, gong.stderr]) stream.on('data', (text) => (said += text));
+    let output = '';
+    for (const stream of [gong.stdout, gong.stderr]) stream.on('data', (text) => (output += text));
     await once(gong, 'close');
-    expect(said).toContain('LINEARIZABLE');
-    expect(said).not.toContain(PASSWORD);
+    expect(output).toContain('LINEARIZABLE');
+    expect(output).not.toContain(PASSWORD);
     const files = readdirSync(path.join(directory, 'results'), {
       recursive: true,
       withFileTypes: true,

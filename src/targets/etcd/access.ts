@@ -27,8 +27,8 @@ export function openAccess(): Access {
 }
 
 /** @throws UserError (`usage`, GONG-E229) for a missing or invalid file or password */
-export function readAccess(tunables: EtcdTunables): Access {
-  return { tls: readTls(tunables), user: readUser(tunables), tokens: new Map() };
+export function readAccess(settings: EtcdTunables): Access {
+  return { tls: readTls(settings), user: readUser(settings), tokens: new Map() };
 }
 
 /** Returns the `Authorization` header with the node's most recent token, if there is one. */
@@ -40,25 +40,25 @@ export function headersOf({ tokens }: Access, url: string): Readonly<Record<stri
 function readUser({ user: name, passwordFile }: EtcdTunables): User | undefined {
   if (name === '') {
     if (passwordFile === '') return undefined;
-    throw refused(
+    throw credentialsError(
       'etcd.passwordFile requires etcd.user',
       'a password needs a user name',
-      NAME_BOTH,
+      CREDENTIALS_FIX,
     );
   }
   const password =
     passwordFile === ''
       ? (process.env[PASSWORD_VARIABLE] ?? '')
-      : read('etcd.passwordFile', passwordFile)
+      : readSettingFile('etcd.passwordFile', passwordFile)
           .toString()
           .replace(/\r?\n$/, '');
   if (password !== '') return { name, password };
   const where =
     passwordFile === '' ? `${PASSWORD_VARIABLE} is not set` : `${passwordFile} is empty`;
-  throw refused(`no password was given for etcd.user=${name}`, where, NAME_BOTH);
+  throw credentialsError(`no password was given for etcd.user=${name}`, where, CREDENTIALS_FIX);
 }
 
-const NAME_BOTH =
+const CREDENTIALS_FIX =
   'pass --set etcd.user=NAME, with the password in the environment variable ' +
   `${PASSWORD_VARIABLE} or in --set etcd.passwordFile=FILE`;
 
@@ -68,15 +68,22 @@ function readTls({ cert, key, cacert }: EtcdTunables): tls.SecureContext | undef
     'pass PEM files: --set etcd.cert=FILE --set etcd.key=FILE for the client, and --set ' +
     'etcd.cacert=FILE for the CA of the nodes';
   if ((cert === '') !== (key === '')) {
-    throw refused('etcd.cert and etcd.key must be set together', 'one of them is missing', fix);
+    throw credentialsError(
+      'etcd.cert and etcd.key must be set together',
+      'one of them is missing',
+      fix,
+    );
   }
-  const own = cert === '' ? {} : { cert: read('etcd.cert', cert), key: read('etcd.key', key) };
-  const trusted = cacert === '' ? {} : { ca: read('etcd.cacert', cacert) };
+  const own =
+    cert === ''
+      ? {}
+      : { cert: readSettingFile('etcd.cert', cert), key: readSettingFile('etcd.key', key) };
+  const trusted = cacert === '' ? {} : { ca: readSettingFile('etcd.cacert', cacert) };
   try {
     return tls.createSecureContext({ ...own, ...trusted });
   } catch (cause) {
     const why = errorMessage(cause);
-    throw refused(
+    throw credentialsError(
       'etcd.cert, etcd.key and etcd.cacert are not a valid TLS configuration',
       why,
       fix,
@@ -84,11 +91,11 @@ function readTls({ cert, key, cacert }: EtcdTunables): tls.SecureContext | undef
   }
 }
 
-function read(setting: string, file: string): Buffer {
+function readSettingFile(setting: string, file: string): Buffer {
   try {
     return readFileSync(file);
   } catch (cause) {
-    throw refused(
+    throw credentialsError(
       `cannot read ${setting}=${file}`,
       errorMessage(cause),
       'pass the path of a readable file',
@@ -96,7 +103,7 @@ function read(setting: string, file: string): Buffer {
   }
 }
 
-function refused(what: string, why: string, fix: string): UserError {
+function credentialsError(what: string, why: string, fix: string): UserError {
   return new UserError({ kind: 'usage', code: 'GONG-E229', what, why, fix });
 }
 
@@ -106,40 +113,48 @@ export function whyShutOut(
   error: string,
   { user, tls }: Access,
 ): UserError | undefined {
-  const found = REASONS.find(({ says }) => says.test(error));
+  const found = ACCESS_ERRORS.find(({ pattern }) => pattern.test(error));
   if (found === undefined) return undefined;
-  const who = user === undefined ? 'an anonymous client' : `etcd.user=${user.name}`;
-  const what = `${url} denied access to ${tls === undefined ? who : `${who} with this TLS configuration`}`;
-  return refused(what, `${found.why}: ${error.trim()}`, found.fix);
+  const client = user === undefined ? 'an anonymous client' : `etcd.user=${user.name}`;
+  const what = `${url} denied access to ${tls === undefined ? client : `${client} with this TLS configuration`}`;
+  return credentialsError(what, `${found.why}: ${error.trim()}`, found.fix);
 }
 
 /** Patterns for the error messages of etcd, Go's TLS library and Node's TLS library. */
-const REASONS: readonly { readonly says: RegExp; readonly why: string; readonly fix: string }[] = [
-  { says: /user name is empty/, why: 'the cluster requires a user and password', fix: NAME_BOTH },
+const ACCESS_ERRORS: readonly {
+  readonly pattern: RegExp;
+  readonly why: string;
+  readonly fix: string;
+}[] = [
   {
-    says: /authentication failed|user name not found/,
+    pattern: /user name is empty/,
+    why: 'the cluster requires a user and password',
+    fix: CREDENTIALS_FIX,
+  },
+  {
+    pattern: /authentication failed|user name not found/,
     why: 'the user name or password is wrong',
     fix: `correct etcd.user, or the password in ${PASSWORD_VARIABLE} or etcd.passwordFile`,
   },
   {
-    says: /permission denied/,
+    pattern: /permission denied/,
     why: 'the user lacks a required permission',
     fix:
       'grant read and write access to the key prefix gong-; some releases, such as 3.5.28 and ' +
       '3.6.0, report node status only to the role root',
   },
   {
-    says: /CommonName of client/,
+    pattern: /CommonName of client/,
     why: "with authentication enabled, etcd's JSON gateway rejects certificates with a common name",
     fix: 'set etcd.cert to a certificate without a common name; etcd.user identifies the user',
   },
   {
-    says: /alert (bad certificate|certificate required|unknown ca|handshake failure)/,
+    pattern: /alert (bad certificate|certificate required|unknown ca|handshake failure)/,
     why: 'the node requires a client certificate from a CA that it trusts',
     fix: 'pass the certificate: --set etcd.cert=FILE --set etcd.key=FILE',
   },
   {
-    says: /certificate/,
+    pattern: /certificate/,
     why: "the node's certificate is not trusted",
     fix: 'pass its CA: --set etcd.cacert=FILE; the certificate must also match the host in the URL',
   },

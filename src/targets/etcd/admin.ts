@@ -12,16 +12,16 @@ export function etcdAdmin(names: MemberNames, nodes: LaunchedNodes): Required<Ta
   return {
     async members(url, timeoutNs) {
       await using gateway = new Gateway(url);
-      const members = await membersOf(gateway, nodes, timeoutNs);
+      const members = await listMembers(gateway, nodes, timeoutNs);
       if (members === undefined) return undefined;
-      const voters = members.filter(({ hasBegun }) => hasBegun).map(({ name }) => nodeId(name));
+      const voters = members.filter(({ hasStarted }) => hasStarted).map(({ name }) => nodeId(name));
       return { voters: voters.toSorted(), outgoing: [], learners: [] };
     },
 
     // etcd changes one member at a time, so each call makes one step and the caller repeats it.
     async changeMembers(url, voters, timeoutNs) {
       await using gateway = new Gateway(url);
-      const members = await membersOf(gateway, nodes, timeoutNs);
+      const members = await listMembers(gateway, nodes, timeoutNs);
       if (members === undefined)
         return { type: 'refused', error: 'the node did not return the member list' };
       const step = nextStep(members, voters);
@@ -29,14 +29,14 @@ export function etcdAdmin(names: MemberNames, nodes: LaunchedNodes): Required<Ta
         case 'add': {
           const peerURLs = [nodes.peerUrlOf(step.name)];
           const added = await gateway.ask('/v3/cluster/member/add', { peerURLs }, timeoutNs);
-          return partly(added, `${step.name} was added but has not started`);
+          return partialOutcome(added, `${step.name} was added but has not started`);
         }
         case 'invite':
           return await invite(step.member, members, { nodes, timeoutNs });
         case 'remove': {
           const { id: ID, name } = step.member;
           const removed = await gateway.ask('/v3/cluster/member/remove', { ID }, timeoutNs);
-          return partly(removed, `${name} was removed`);
+          return partialOutcome(removed, `${name} was removed`);
         }
         case 'none':
           return { type: 'done' };
@@ -65,10 +65,10 @@ interface Member {
   readonly name: string;
   readonly peerUrl: string;
   /** True once the member has published its name. Until then it counts but cannot vote. */
-  readonly hasBegun: boolean;
+  readonly hasStarted: boolean;
 }
 
-async function membersOf(
+async function listMembers(
   gateway: Gateway,
   nodes: LaunchedNodes,
   timeoutNs: number,
@@ -77,20 +77,20 @@ async function membersOf(
   if (result.type !== 'answer') return undefined;
   return recordsOf(result.answer['members']).map(({ ID, name, peerURLs }) => {
     const [peerUrl = '']: readonly unknown[] = Array.isArray(peerURLs) ? peerURLs : [];
-    const hasBegun = typeof name === 'string' && name !== '';
-    const known = hasBegun ? name : (nodes.nameAt(peerUrl) ?? '');
-    return { id: String(ID), name: known, peerUrl: String(peerUrl), hasBegun };
+    const hasStarted = typeof name === 'string' && name !== '';
+    const known = hasStarted ? name : (nodes.nameAt(peerUrl) ?? '');
+    return { id: String(ID), name: known, peerUrl: String(peerUrl), hasBegun: hasStarted };
   });
 }
 
-type Step =
+type MembershipStep =
   | { readonly type: 'add'; readonly name: string }
   | { readonly type: 'invite' | 'remove'; readonly member: Member }
   | { readonly type: 'none' };
 
 /** Handles unstarted members first, as they count for quorum. Adds members before removing any. */
-function nextStep(members: readonly Member[], voters: readonly string[]): Step {
-  const waiting = members.find(({ hasBegun }) => !hasBegun);
+function nextStep(members: readonly Member[], voters: readonly string[]): MembershipStep {
+  const waiting = members.find(({ hasStarted }) => !hasStarted);
   if (waiting !== undefined) {
     return { type: voters.includes(waiting.name) ? 'invite' : 'remove', member: waiting };
   }
@@ -119,6 +119,6 @@ async function invite(
 }
 
 /** Reports a successful step as `unknown`, because further steps may be needed. */
-function partly(result: GatewayResult, done: string): AdminOutcome {
-  return result.type === 'answer' ? { type: 'unknown', error: done } : result;
+function partialOutcome(result: GatewayResult, progress: string): AdminOutcome {
+  return result.type === 'answer' ? { type: 'unknown', error: progress } : result;
 }

@@ -7,19 +7,19 @@ import { makeEtcdTarget } from './index.ts';
 
 const WRITE: Invocation = { f: 'write', key: 'k', value: 5 };
 /** A generous timeout for requests that are expected to finish. */
-const IN_TIME = 60 * SECOND;
+const GENEROUS_TIMEOUT_NS = 60 * SECOND;
 const HEADER = { member_id: '11', revision: '42', raft_term: '7' };
 
 /** Starts a fake node with a status and body per path. Other paths drop the connection. */
-async function answering(
-  answers: Readonly<Record<string, readonly [number, unknown] | undefined>>,
+async function startFakeEtcd(
+  responses: Readonly<Record<string, readonly [number, unknown] | undefined>>,
 ): Promise<RudeServer> {
   const server = await startRudeServer((socket) => {
     socket.on('data', (chunk: Buffer) => {
       const path = chunk.toString().split(' ')[1] ?? '';
-      const answer = answers[path];
-      if (answer === undefined) socket.destroy();
-      else socket.write(answerText(answer[0], JSON.stringify(answer[1])));
+      const response = responses[path];
+      if (response === undefined) socket.destroy();
+      else socket.write(answerText(response[0], JSON.stringify(response[1])));
     });
   });
   onTestFinished(() => server[Symbol.asyncDispose]());
@@ -33,12 +33,12 @@ async function invoke(
 ): Promise<Completion> {
   const options = { readMode: 'linearizable', model, inSessions: false };
   await using client = makeEtcdTarget().connect(url, options);
-  return await client.invoke(invocation, IN_TIME);
+  return await client.invoke(invocation, GENEROUS_TIMEOUT_NS);
 }
 
 test('an etcd completion records the responding node, its term and the revision', async () => {
   const members = [{ ID: '11', name: 'n1' }, { ID: '12', name: 'n2' }, { ID: '13' }];
-  const { url } = await answering({
+  const { url } = await startFakeEtcd({
     '/v3/kv/put': [200, { header: HEADER }],
     '/v3/maintenance/status': [
       200,
@@ -47,7 +47,7 @@ test('an etcd completion records the responding node, its term and the revision'
     '/v3/cluster/member/list': [200, { members }],
   });
   const target = makeEtcdTarget();
-  expect(await target.probe(url, IN_TIME)).toEqual({
+  expect(await target.probe(url, GENEROUS_TIMEOUT_NS)).toEqual({
     id: 'n1',
     role: 'follower',
     term: 7,
@@ -57,7 +57,7 @@ test('an etcd completion records the responding node, its term and the revision'
   });
   const options = { readMode: 'linearizable', model: 'register', inSessions: false };
   await using client = target.connect(url, options);
-  expect(await client.invoke(WRITE, IN_TIME)).toEqual({
+  expect(await client.invoke(WRITE, GENEROUS_TIMEOUT_NS)).toEqual({
     type: 'ok',
     value: 5,
     servedBy: 'n1',
@@ -78,7 +78,9 @@ test.each([
   ['info', 429, 'etcdserver: mvcc: database space exceeded'],
   ['info', 500, 'what nobody has ever heard of'],
 ])('a write completes as %s after the response %i %s', async (type, status, message) => {
-  const server = await answering({ '/v3/kv/put': [status, { error: message, message, code: 14 }] });
+  const server = await startFakeEtcd({
+    '/v3/kv/put': [status, { error: message, message, code: 14 }],
+  });
   expect(await invoke(server.url)).toEqual({
     type,
     error: `${status} ${JSON.stringify(message)}`,
@@ -87,28 +89,31 @@ test.each([
 });
 
 test("a dropped connection leaves a write's outcome unknown, and a refused connection fails it", async () => {
-  const server = await answering({});
+  const server = await startFakeEtcd({});
   expect(await invoke(server.url)).toMatchObject({ type: 'info' });
   expect(server.seen).toHaveLength(1);
   expect(await invoke('http://127.0.0.1:9')).toMatchObject({ type: 'fail' });
 });
 
 test('an acquire fails without requesting the lock if its lease grant gets no response', async () => {
-  const server = await answering({ '/v3/kv/txn': [200, { header: HEADER, succeeded: true }] });
+  const server = await startFakeEtcd({ '/v3/kv/txn': [200, { header: HEADER, succeeded: true }] });
   const acquire = { f: 'acquire', key: 'k', value: 1_000 };
   expect(await invoke(server.url, acquire, 'lease-lock')).toMatchObject({ type: 'fail' });
   expect(server.seen.join('')).not.toContain('/v3/kv/txn');
-  const forGood = { ...acquire, value: null };
-  expect(await invoke(server.url, forGood, 'lease-lock')).toMatchObject({ type: 'ok', value: 42 });
+  const withoutExpiry = { ...acquire, value: null };
+  expect(await invoke(server.url, withoutExpiry, 'lease-lock')).toMatchObject({
+    type: 'ok',
+    value: 42,
+  });
 });
 
 // The fake response follows the source of etcd 3.6.0 and etcd#21663; 3.6.0 does not run here.
 test('a status request that only root may make causes a permission error, not a timeout', async () => {
   const denied = 'etcdserver: permission denied';
-  const { url } = await answering({
+  const { url } = await startFakeEtcd({
     '/v3/maintenance/status': [403, { code: 7, message: denied, details: [] }],
   });
-  const probing = makeEtcdTarget().probe(url, IN_TIME);
+  const probing = makeEtcdTarget().probe(url, GENEROUS_TIMEOUT_NS);
   await expect(probing).rejects.toThrow(
     expect.objectContaining({
       code: 'GONG-E229',
@@ -118,27 +123,27 @@ test('a status request that only root may make causes a permission error, not a 
 });
 
 test('a node that rejects credentials after accepting them fails operations but does not end the run', async () => {
-  const answers: Record<string, readonly [number, unknown]> = {
+  const responses: Record<string, readonly [number, unknown]> = {
     '/v3/maintenance/status': [200, { header: HEADER, leader: '11', raftTerm: '7' }],
     '/v3/kv/range': [200, { header: HEADER }],
   };
-  const { url } = await answering(answers);
+  const { url } = await startFakeEtcd(responses);
   const target = makeEtcdTarget();
-  expect(await target.probe(url, IN_TIME)).toMatchObject({ role: 'leader' });
+  expect(await target.probe(url, GENEROUS_TIMEOUT_NS)).toMatchObject({ role: 'leader' });
   const message = 'etcdserver: user name is empty';
-  answers['/v3/maintenance/status'] = [400, { message }];
-  answers['/v3/kv/put'] = [400, { message }];
-  expect(await target.probe(url, IN_TIME)).toBeUndefined();
+  responses['/v3/maintenance/status'] = [400, { message }];
+  responses['/v3/kv/put'] = [400, { message }];
+  expect(await target.probe(url, GENEROUS_TIMEOUT_NS)).toBeUndefined();
   expect(await invoke(url)).toMatchObject({ type: 'fail' });
 });
 
 test('a leadership transfer addresses the member by its numeric id', async () => {
-  const { url, seen } = await answering({
+  const { url, seen } = await startFakeEtcd({
     '/v3/cluster/member/list': [200, { members: [{ ID: '18446744073709551615', name: 'n2' }] }],
     '/v3/maintenance/transfer-leadership': [200, {}],
   });
   const transfer = async (to: string) =>
-    makeEtcdTarget().admin?.transferLeadership?.(url, nodeId(to), IN_TIME);
+    makeEtcdTarget().admin?.transferLeadership?.(url, nodeId(to), GENEROUS_TIMEOUT_NS);
   expect(await transfer('n2')).toEqual({ type: 'done' });
   expect(seen.at(-1)).toContain('{"targetID":"18446744073709551615"}');
   expect(await transfer('n9')).toMatchObject({ type: 'refused' });
@@ -152,7 +157,7 @@ test.each([{}, { 'etcd.user': 'root' }])(
     onTestFinished(() => void vi.unstubAllEnvs());
     const target = makeEtcdTarget();
     target.resolveSettings(settings);
-    expect(await target.probe(server.url, IN_TIME)).toEqual({
+    expect(await target.probe(server.url, GENEROUS_TIMEOUT_NS)).toEqual({
       failure: expect.stringContaining('https://'),
     });
   },

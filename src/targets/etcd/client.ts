@@ -18,7 +18,7 @@ export function connectTo(
   const gateway = new Gateway(url, access);
   const watching = new Watching(url, gateway, access);
   const isSerializable = readMode === 'serializable';
-  const served = (answer: Fields): Served => servedBy(answer, names);
+  const served = (response: Fields): Served => servedBy(response, names);
   if (model === 'kubernetes') {
     return new KubernetesClient({ url, access, gateway, isSerializable, served });
   }
@@ -26,7 +26,7 @@ export function connectTo(
     async invoke(invocation, deadlineNs) {
       const { f, key = '' } = invocation;
       if (f === 'watch') return watching.watch(key, { isSerializable, deadlineNs, served });
-      const request = knownRequest(model, invocation, isSerializable);
+      const request = requireRequest(model, invocation, isSerializable);
       return completionAs(model, invocation, await attempt(gateway, request, deadlineNs, served));
     },
     async [Symbol.asyncDispose]() {
@@ -36,7 +36,7 @@ export function connectTo(
 }
 
 /** @throws UserError (`usage`, GONG-E228) */
-function knownRequest(
+function requireRequest(
   model: string,
   invocation: Invocation,
   isSerializable: boolean,
@@ -55,24 +55,24 @@ async function attempt(
   gateway: Gateway,
   request: GatewayRequest,
   deadlineNs: number,
-  served: (answer: Fields) => Served,
+  served: (response: Fields) => Served,
 ): Promise<Attempted> {
-  const { path, leaseSeconds, body, told } = request;
+  const { path, leaseSeconds, body, parseResponse } = request;
   let lease: string | undefined;
   let leftNs = deadlineNs;
   if (leaseSeconds !== undefined) {
-    const beganMs = performance.now();
+    const startedMs = performance.now();
     const granted = await gateway.ask('/v3/lease/grant', { TTL: leaseSeconds }, deadlineNs);
     // Even if the lease was granted, no key uses it and the operation was never sent.
     if (granted.type !== 'answer')
       return { type: 'refused', error: `could not get a lease: ${granted.error}` };
     lease = String(granted.answer['ID']);
-    leftNs -= (performance.now() - beganMs) * 1e6;
+    leftNs -= (performance.now() - startedMs) * 1e6;
     if (leftNs <= 0) return { type: 'refused', error: 'timed out while getting a lease' };
   }
   const result = await gateway.ask(path, body(lease), leftNs);
   if (result.type !== 'answer') return result;
-  const found = told(result.answer);
+  const found = parseResponse(result.answer);
   if (found === undefined) {
     return {
       type: 'refused',
@@ -84,8 +84,8 @@ async function attempt(
 }
 
 /** Reads the responding node, its term and the store's revision from a response header. */
-function servedBy(answer: Fields, names: MemberNames): Served {
-  const header = headerOf(answer);
+function servedBy(response: Fields, names: MemberNames): Served {
+  const header = headerOf(response);
   const name = names.nameOf(header['member_id']);
   const term = numberOf(header['raft_term']);
   const appliedIndex = numberOf(header['revision']);

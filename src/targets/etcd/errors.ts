@@ -1,6 +1,6 @@
 import { NO_MEMBER } from './standing-by.ts';
 
-const OLD_REVISION = 'etcdserver: revision of auth store is old';
+const OLD_AUTH_REVISION_ERROR = 'etcdserver: revision of auth store is old';
 
 /**
  * Errors that prove that a request did not and will not take effect, each with its reason. After
@@ -15,7 +15,7 @@ const OLD_REVISION = 'etcdserver: revision of auth store is old';
  * - "etcdserver: leader changed", "etcdserver: no leader", "etcdserver: server stopped", "context
  *   deadline exceeded", "context canceled": a proposal in flight is not withdrawn.
  */
-const DEFINITE: ReadonlyMap<string, string> = new Map([
+const DEFINITE_ERRORS: ReadonlyMap<string, string> = new Map([
   [NO_MEMBER, 'etcd is not running on the node'],
   ['etcdserver: too many requests', 'checked before the request is proposed'],
   ['etcdserver: request is too large', 'checked before the request is proposed'],
@@ -36,21 +36,21 @@ const DEFINITE: ReadonlyMap<string, string> = new Map([
   // All members reject the entry alike, because users and roles are replicated like keys.
   ['etcdserver: user name is empty', 'permissions are checked before the request is applied'],
   ['etcdserver: permission denied', 'permissions are checked before the request is applied'],
-  [OLD_REVISION, 'permissions are checked before the request is applied'],
+  [OLD_AUTH_REVISION_ERROR, 'permissions are checked before the request is applied'],
 ]);
 
 /** Returns whether this error proves that the request did not take effect. */
 export function isDefinite(error: unknown): boolean {
-  return typeof error === 'string' && DEFINITE.has(error);
+  return typeof error === 'string' && DEFINITE_ERRORS.has(error);
 }
 
 /** Errors that require a new login, because the token expired or a restarted node forgot it. */
-const TOKEN_LOST: ReadonlySet<unknown> = new Set([
+const TOKEN_LOST_ERRORS: ReadonlySet<unknown> = new Set([
   'etcdserver: invalid auth token',
   'etcdserver: user name is empty',
-  OLD_REVISION,
+  OLD_AUTH_REVISION_ERROR,
 ]);
 
 export function isTokenLost(error: unknown): boolean {
-  return TOKEN_LOST.has(error);
+  return TOKEN_LOST_ERRORS.has(error);
 }

@@ -36,19 +36,19 @@ export class Gateway implements AsyncDisposable {
   /** @param deadlineNs - the timeout, relative to now */
   async ask(path: string, body: object, deadlineNs: number): Promise<GatewayResult> {
     const { user, tokens } = this.#access;
-    if (user === undefined || tokens.has(this.#url)) return this.#ask(path, body, deadlineNs);
-    const beganMs = performance.now();
+    if (user === undefined || tokens.has(this.#url)) return this.#post(path, body, deadlineNs);
+    const startedMs = performance.now();
     const refusal = await this.#logIn(user, deadlineNs);
     if (refusal !== undefined) return refusal;
-    const leftNs = deadlineNs - (performance.now() - beganMs) * 1e6;
+    const leftNs = deadlineNs - (performance.now() - startedMs) * 1e6;
     if (leftNs <= 0) return { type: 'refused', error: 'timed out while logging in' };
-    return this.#ask(path, body, leftNs);
+    return this.#post(path, body, leftNs);
   }
 
   /** Gets an auth token. A failure is definite, because the actual request is not sent. */
   async #logIn({ name, password }: User, deadlineNs: number): Promise<GatewayResult | undefined> {
     const { tokens } = this.#access;
-    const result = await this.#ask('/v3/auth/authenticate', { name, password }, deadlineNs);
+    const result = await this.#post('/v3/auth/authenticate', { name, password }, deadlineNs);
     if (result.type === 'answer') {
       const { token } = result.answer;
       tokens.set(this.#url, typeof token === 'string' ? token : '');
@@ -57,23 +57,23 @@ export class Gateway implements AsyncDisposable {
     return undefined;
   }
 
-  async #ask(path: string, body: object, deadlineNs: number): Promise<GatewayResult> {
+  async #post(path: string, body: object, deadlineNs: number): Promise<GatewayResult> {
     const headers = headersOf(this.#access, this.#url);
     const request = { method: 'POST', path, headers, body: JSON.stringify(body) } as const;
     const result = await this.#connection.exchange(request, deadlineNs);
     if (result.type !== 'answer') {
       return { ...result, type: result.type === 'never-sent' ? 'refused' : 'unknown' };
     }
-    const answer = fieldsOf(tryParseJson(result.body));
-    if (answer === undefined) {
+    const response = fieldsOf(tryParseJson(result.body));
+    if (response === undefined) {
       return {
         type: 'unknown',
         error: `status ${result.status} with a body that is not a JSON object: ${result.body.slice(0, 200).trim()}`,
       };
     }
-    if (result.status === 200) return { type: 'answer', answer };
+    if (result.status === 200) return { type: 'answer', answer: response };
     // etcd 3.4 and 3.5 set both fields; later versions set only `message`.
-    const text = answer['message'] ?? answer['error'];
+    const text = response['message'] ?? response['error'];
     const error = `${result.status} ${JSON.stringify(text ?? null)}`;
     // The next request logs in again.
     if (isTokenLost(text)) this.#access.tokens.delete(this.#url);

@@ -23,7 +23,7 @@ import { FUNCTIONS_KNOWN, MODELS_KNOWN, requestOf } from './requests.ts';
 import { parseTunables, resolveSettings } from './settings.ts';
 import { STANDS_BY } from './standing-by.ts';
 
-const KEEPER = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
+const WRAPPER_PATH = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
 
 /**
  * Log lines that count as a crash under any fault. A plain `panic:` is excluded, because a removed
@@ -60,7 +60,7 @@ export function makeEtcdTarget(): EtcdTarget {
     promises: ({ readMode, model }) => promises(model === 'lease-lock' ? 'linearizable' : readMode),
     launch(request) {
       const found = requireEtcd(request.version);
-      const spec = etcdNode(request, { nodes, keeper: [process.execPath, KEEPER] });
+      const spec = etcdNode(request, { nodes, wrapper: [process.execPath, WRAPPER_PATH] });
       return { ...spec, env: { ...spec.env, ...found } };
     },
     versions: {
@@ -69,7 +69,7 @@ export function makeEtcdTarget(): EtcdTarget {
     },
     container: {
       image: (settings) => `etcd:${parseTunables(settings).containerVersion}`,
-      launch: (request) => etcdNode(request, { nodes, keeper: ['node', '/gong/etcd-keeper.mjs'] }),
+      launch: (request) => etcdNode(request, { nodes, wrapper: ['node', '/gong/etcd-keeper.mjs'] }),
     },
     resolveSettings(settings) {
       // Store the credentials now, because clients and probes do not receive settings.
@@ -85,16 +85,16 @@ export function makeEtcdTarget(): EtcdTarget {
       // A prepared request cannot carry a login or a client certificate.
       requestOf: (invocation, options) =>
         access.user === undefined && access.tls === undefined
-          ? httpOf(invocation, options)
+          ? toHttpRequest(invocation, options)
           : undefined,
     },
-    logSyncs: (url, timeoutNs) => readMetric(url, SYNCS, timeoutNs),
+    logSyncs: (url, timeoutNs) => readMetric(url, FSYNC_COUNT_METRIC, timeoutNs),
   };
 }
 
-const SYNCS = 'etcd_disk_wal_fsync_duration_seconds_count';
+const FSYNC_COUNT_METRIC = 'etcd_disk_wal_fsync_duration_seconds_count';
 
-function httpOf(
+function toHttpRequest(
   invocation: Invocation,
   { readMode, model }: { readonly readMode: string; readonly model: string },
 ): HttpRequest | undefined {
@@ -106,13 +106,13 @@ function httpOf(
 }
 
 /** Adds a TLS hint, because a TLS listener closes a plain connection without a message. */
-function whySilent(url: string, { error, isClosedByServer }: GatewayFailure): string {
+function explainNoResponse(url: string, { error, isClosedByServer }: GatewayFailure): string {
   const isPlain = url.startsWith('http:') && isClosedByServer === true;
   return isPlain ? `${error}; the node may require https:// instead of http://` : error;
 }
 
 /** A range request for the key prefix that Gong uses in an existing cluster. */
-const OWN_KEYS = {
+const GONG_KEY_RANGE = {
   key: toBase64('gong-'),
   range_end: toBase64('gong.'),
   limit: '1',
@@ -130,7 +130,7 @@ function promises(readMode: string): ConsistencyPromise {
   };
 }
 
-interface ProbeParts {
+interface ProbeContext {
   readonly names: MemberNames;
   readonly nodes: LaunchedNodes;
   readonly access: Access;
@@ -147,31 +147,32 @@ interface ProbeParts {
 async function probe(
   url: string,
   timeoutNs: number,
-  { names, nodes, access, admitted }: ProbeParts,
+  { names, nodes, access, admitted }: ProbeContext,
 ): Promise<NodeStatus | ProbeFailure | undefined> {
   await using gateway = new Gateway(url, access);
-  const isAsked = !nodes.areSome && !admitted.has(url);
-  const requireEntry = (result: GatewayResult): void => {
+  const mustCheckAccess = !nodes.areSome && !admitted.has(url);
+  const requireAccess = (result: GatewayResult): void => {
     const refusal = result.type === 'answer' ? undefined : whyShutOut(url, result.error, access);
-    if (isAsked && refusal !== undefined) throw refusal;
+    if (mustCheckAccess && refusal !== undefined) throw refusal;
   };
   const result = await gateway.ask('/v3/maintenance/status', {}, timeoutNs);
-  requireEntry(result);
-  if (result.type !== 'answer') return isAsked ? { failure: whySilent(url, result) } : undefined;
-  if (isAsked) {
+  requireAccess(result);
+  if (result.type !== 'answer')
+    return mustCheckAccess ? { failure: explainNoResponse(url, result) } : undefined;
+  if (mustCheckAccess) {
     // Many releases report their status without authentication, so also try reading keys.
-    const read = await gateway.ask('/v3/kv/range', OWN_KEYS, timeoutNs);
-    requireEntry(read);
+    const read = await gateway.ask('/v3/kv/range', GONG_KEY_RANGE, timeoutNs);
+    requireAccess(read);
     if (read.type === 'answer') admitted.add(url);
   }
-  const { answer } = result;
-  const { [STANDS_BY]: name } = answer;
+  const { answer: response } = result;
+  const { [STANDS_BY]: name } = response;
   if (typeof name === 'string') {
     nodes.standsBy(name, url);
     return { id: name, role: 'follower', term: 0 };
   }
-  const { member_id: id } = headerOf(answer);
-  const { leader, raftTerm, raftIndex, raftAppliedIndex, version } = answer;
+  const { member_id: id } = headerOf(response);
+  const { leader, raftTerm, raftIndex, raftAppliedIndex, version } = response;
   if (typeof id !== 'string') return undefined;
   const isKnown = (member: unknown): boolean => names.nameOf(member) !== undefined;
   if (!isKnown(id) || (leader !== undefined && !isKnown(leader))) {

@@ -8,7 +8,7 @@ import { LaunchedNodes } from './launched-nodes.ts';
 
 const [n1, n2] = ['n1', 'n2'].map(nodeId) as [LaunchRequest['node'], LaunchRequest['node']];
 const nodeOf = (request: LaunchRequest) =>
-  etcdNode(request, { nodes: new LaunchedNodes(), keeper: ['node', 'wrapper.ts'] });
+  etcdNode(request, { nodes: new LaunchedNodes(), wrapper: ['node', 'wrapper.ts'] });
 const REQUEST: LaunchRequest = {
   node: n1,
   clusterId: 'c',

@@ -12,7 +12,7 @@ export interface EtcdNodeParts {
   /** The registry in which the node's peer URL is recorded. */
   readonly nodes: LaunchedNodes;
   /** The command that runs `wrapper.ts`. */
-  readonly keeper: readonly [command: string, program: string];
+  readonly wrapper: readonly [command: string, program: string];
 }
 
 /**
@@ -20,10 +20,10 @@ export interface EtcdNodeParts {
  *
  * @throws UserError for invalid settings
  */
-export function etcdNode(request: LaunchRequest, { nodes, keeper }: EtcdNodeParts): LaunchSpec {
+export function etcdNode(request: LaunchRequest, { nodes, wrapper }: EtcdNodeParts): LaunchSpec {
   const { node, clusterId, dataDir, host, clientPort, peerPort, peers, initial, common } = request;
-  const tunables = parseTunables(request.settings);
-  refuseAccess(request.settings);
+  const config = parseTunables(request.settings);
+  rejectCredentialSettings(request.settings);
   const urlOf = (peer: { readonly id: string; readonly host: string; readonly port: number }) =>
     // With advertised hosts any port works, as long as all nodes use the same one.
     common === undefined
@@ -32,7 +32,7 @@ export function etcdNode(request: LaunchRequest, { nodes, keeper }: EtcdNodePart
   const own = { id: node, host, port: peerPort };
   const urls = new Map([own, ...peers].map((peer) => [peer.id, urlOf(peer)]));
   nodes.launched(node, urlOf(own));
-  const flags = flagsOf({
+  const flags = formatFlags({
     name: node,
     'data-dir': dataDir,
     'listen-client-urls': `http://${host}:${clientPort}`,
@@ -40,21 +40,21 @@ export function etcdNode(request: LaunchRequest, { nodes, keeper }: EtcdNodePart
     'listen-peer-urls': `http://${host}:${peerPort}`,
     'initial-advertise-peer-urls': urlOf(own),
     'initial-cluster-token': clusterId,
-    'heartbeat-interval': tunables.heartbeatIntervalNs / MILLISECOND,
-    'election-timeout': tunables.electionTimeoutNs / MILLISECOND,
-    'snapshot-count': tunables.snapshotCount,
-    'pre-vote': tunables.preVote,
-    'quota-backend-bytes': tunables.quotaBytes,
+    'heartbeat-interval': config.heartbeatIntervalNs / MILLISECOND,
+    'election-timeout': config.electionTimeoutNs / MILLISECOND,
+    'snapshot-count': config.snapshotCount,
+    'pre-vote': config.preVote,
+    'quota-backend-bytes': config.quotaBytes,
     logger: 'zap',
     'log-outputs': 'stderr',
   });
-  const env = common === undefined ? {} : throughProxy(common.proxy);
+  const env = common === undefined ? {} : proxyEnvironment(common.proxy);
   const founders = initial.map((name) => `${name}=${urls.get(name)}`).join(',');
   if (initial.length === urls.size) {
-    const founding = flagsOf({ 'initial-cluster': founders, 'initial-cluster-state': 'new' });
+    const founding = formatFlags({ 'initial-cluster': founders, 'initial-cluster-state': 'new' });
     return { command: 'etcd', args: [...flags, ...founding], env };
   }
-  const kept: KeptNode = {
+  const launch: KeptNode = {
     name: node,
     dataDir,
     host,
@@ -64,12 +64,12 @@ export function etcdNode(request: LaunchRequest, { nodes, keeper }: EtcdNodePart
     founders: initial.includes(node) ? founders : null,
     peers: Object.fromEntries(peers.map((peer) => [peer.id, `http://${peer.host}:${peer.port}`])),
   };
-  const [command, program] = keeper;
-  return { command, args: [program, JSON.stringify(kept)], env };
+  const [command, program] = wrapper;
+  return { command, args: [program, JSON.stringify(launch)], env };
 }
 
 /** Rejects credential settings (GONG-E229), because launched nodes have no authentication. */
-function refuseAccess(settings: LaunchRequest['settings']): void {
+function rejectCredentialSettings(settings: LaunchRequest['settings']): void {
   const name = ACCESS_SETTINGS.find((one) => (settings[one] ?? '') !== '');
   if (name === undefined) return;
   throw new UserError({
@@ -81,7 +81,9 @@ function refuseAccess(settings: LaunchRequest['settings']): void {
   });
 }
 
-function flagsOf(flags: Readonly<Record<string, string | number | boolean>>): readonly string[] {
+function formatFlags(
+  flags: Readonly<Record<string, string | number | boolean>>,
+): readonly string[] {
   return Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
 }
 
@@ -89,7 +91,7 @@ function flagsOf(flags: Readonly<Record<string, string | number | boolean>>): re
 const PEER_PORT = 2380;
 
 /** Go programs use the proxy in the environment. Override any inherited proxy and exceptions. */
-function throughProxy(proxy: string): Readonly<Record<string, string>> {
+function proxyEnvironment(proxy: string): Readonly<Record<string, string>> {
   return { HTTP_PROXY: proxy, http_proxy: proxy, NO_PROXY: '', no_proxy: '' };
 }
 

@@ -1,7 +1,7 @@
 /** Tracks launched nodes by name, because etcd's member list omits non-members. */
 export class LaunchedNodes {
   readonly #peerUrls = new Map<string, string>();
-  readonly #standingBy = new Map<string, string>();
+  readonly #standbyUrls = new Map<string, string>();
 
   /** @param peerUrl - the advertised URL, by which etcd identifies a member that has not started */
   launched(name: string, peerUrl: string): void {
@@ -22,11 +22,11 @@ export class LaunchedNodes {
 
   /** Records the client URL at which a node was seen in standby. */
   standsBy(name: string, url: string): void {
-    this.#standingBy.set(name, url);
+    this.#standbyUrls.set(name, url);
   }
 
   /** Returns undefined if the node has never been seen in standby. */
   urlOf(name: string): string | undefined {
-    return this.#standingBy.get(name);
+    return this.#standbyUrls.get(name);
   }
 }

@@ -28,6 +28,6 @@ export class MemberNames {
   }
 }
 
-export function headerOf(answer: Fields): Fields {
-  return fieldsOf(answer['header']) ?? {};
+export function headerOf(response: Fields): Fields {
+  return fieldsOf(response['header']) ?? {};
 }

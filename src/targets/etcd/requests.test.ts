@@ -11,58 +11,64 @@ function requestFor(model: string, f: string, value: Json = null): GatewayReques
 }
 
 /** Decodes the base64 keys and values in a request body. */
-function readable(value: unknown): unknown {
-  const text = JSON.stringify(value, (name, its: unknown) =>
-    ['key', 'value', 'range_end'].includes(name) && typeof its === 'string'
-      ? Buffer.from(its, 'base64').toString()
-      : its,
+function decodeBase64Fields(value: unknown): unknown {
+  const text = JSON.stringify(value, (name, item: unknown) =>
+    ['key', 'value', 'range_end'].includes(name) && typeof item === 'string'
+      ? Buffer.from(item, 'base64').toString()
+      : item,
   );
   return JSON.parse(text);
 }
 
-function asked(model: string, f: string, value: Json = null): unknown {
+function describeRequest(model: string, f: string, value: Json = null): unknown {
   const { path, body } = requestFor(model, f, value);
-  return [path, readable(body('77'))];
+  return [path, decodeBase64Fields(body('77'))];
 }
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
 /** Returns the value that the history records for an etcd response. */
-function answered(model: string, f: string, value: Json, answer: Fields): unknown {
-  const told = defined(requestFor(model, f, value).told(answer), 'the response can be parsed');
+function recordedValue(model: string, f: string, value: Json, response: Fields): unknown {
+  const parsed = defined(
+    requestFor(model, f, value).parseResponse(response),
+    'the response can be parsed',
+  );
   const { value: found, applied } = completionOf(
     model,
     { f, key: 'k', value },
-    { ...told, served: {} },
+    { ...parsed, served: {} },
   ) as { value: Json; applied?: boolean };
   return applied === undefined ? found : [found, applied];
 }
 
 test('a register maps to a key, and a compare-and-set to one transaction', () => {
-  expect(asked('cas-register', 'read')).toEqual(['/v3/kv/range', { key: 'k' }]);
-  expect(asked('cas-register', 'write', 5)).toEqual(['/v3/kv/put', { key: 'k', value: '5' }]);
-  expect(asked('cas-register', 'write')).toEqual(['/v3/kv/deleterange', { key: 'k' }]);
-  expect(asked('cas-register', 'cas', [5, 6])).toEqual([
+  expect(describeRequest('cas-register', 'read')).toEqual(['/v3/kv/range', { key: 'k' }]);
+  expect(describeRequest('cas-register', 'write', 5)).toEqual([
+    '/v3/kv/put',
+    { key: 'k', value: '5' },
+  ]);
+  expect(describeRequest('cas-register', 'write')).toEqual(['/v3/kv/deleterange', { key: 'k' }]);
+  expect(describeRequest('cas-register', 'cas', [5, 6])).toEqual([
     '/v3/kv/txn',
     {
       compare: [{ key: 'k', target: 'VALUE', result: 'EQUAL', value: '5' }],
       success: [{ request_put: { key: 'k', value: '6' } }],
     },
   ]);
-  expect(asked('cas-register', 'cas', [null, 6])).toMatchObject([
+  expect(describeRequest('cas-register', 'cas', [null, 6])).toMatchObject([
     '/v3/kv/txn',
     { compare: [{ key: 'k', target: 'VERSION', result: 'EQUAL', version: '0' }] },
   ]);
 });
 
 test('fields that etcd omits from a response are read as absent, false or 0', () => {
-  expect(answered('cas-register', 'read', null, {})).toBeNull();
-  expect(answered('cas-register', 'read', null, { kvs: [{ value: base64('5') }] })).toBe(5);
-  expect(answered('cas-register', 'cas', [5, 6], {})).toEqual([[5, 6], false]);
-  expect(answered('cas-register', 'cas', [5, 6], { succeeded: true })).toEqual([5, 6]);
-  expect(answered('counter', 'read', null, {})).toBe(0);
-  expect(answered('set', 'read', null, {})).toEqual([]);
-  expect(answered('append-list', 'read', null, {})).toBeNull();
+  expect(recordedValue('cas-register', 'read', null, {})).toBeNull();
+  expect(recordedValue('cas-register', 'read', null, { kvs: [{ value: base64('5') }] })).toBe(5);
+  expect(recordedValue('cas-register', 'cas', [5, 6], {})).toEqual([[5, 6], false]);
+  expect(recordedValue('cas-register', 'cas', [5, 6], { succeeded: true })).toEqual([5, 6]);
+  expect(recordedValue('counter', 'read', null, {})).toBe(0);
+  expect(recordedValue('set', 'read', null, {})).toEqual([]);
+  expect(recordedValue('append-list', 'read', null, {})).toBeNull();
 });
 
 test('serializable reads set the serializable flag, also within transactions', () => {
@@ -76,68 +82,70 @@ test('serializable reads set the serializable flag, also within transactions', (
 });
 
 test('each list element is a separate key, ordered by create revision', () => {
-  expect(asked('append-list', 'append', 3)).toEqual([
+  expect(describeRequest('append-list', 'append', 3)).toEqual([
     '/v3/kv/put',
     { key: expect.stringMatching(/^k\/.{36}$/) as unknown, value: '3,' },
   ]);
-  expect(asked('append-list', 'append', 3)).not.toEqual(asked('append-list', 'append', 3));
-  expect(asked('append-list', 'read')).toEqual([
+  expect(describeRequest('append-list', 'append', 3)).not.toEqual(
+    describeRequest('append-list', 'append', 3),
+  );
+  expect(describeRequest('append-list', 'read')).toEqual([
     '/v3/kv/range',
     { key: 'k/', range_end: 'k0', sort_order: 'ASCEND', sort_target: 'CREATE' },
   ]);
   const kvs = ['3,', '1,', '3,'].map((value) => ({ value: base64(value) }));
-  expect(answered('append-list', 'read', null, { kvs })).toEqual([3, 1, 3]);
+  expect(recordedValue('append-list', 'read', null, { kvs })).toEqual([3, 1, 3]);
 });
 
 test('each set element is a key named after the element', () => {
-  expect(asked('set', 'add', 3)).toEqual(['/v3/kv/put', { key: 'k/3', value: '3' }]);
+  expect(describeRequest('set', 'add', 3)).toEqual(['/v3/kv/put', { key: 'k/3', value: '3' }]);
   const kvs = [{ value: base64('3') }, { value: base64('"x"') }];
-  expect(answered('set', 'read', null, { kvs })).toEqual([3, 'x']);
+  expect(recordedValue('set', 'read', null, { kvs })).toEqual([3, 'x']);
 });
 
 test("a counter's value is its key's version times the step", () => {
   const found = { kvs: [{ value: base64('-3'), version: '4' }] };
-  expect(answered('counter', 'read', null, found)).toBe(-12);
+  expect(recordedValue('counter', 'read', null, found)).toBe(-12);
   const done = [{ response_put: {} }, { response_range: found }];
-  expect(answered('counter', 'incr', -3, { succeeded: true, responses: done })).toBe(-12);
+  expect(recordedValue('counter', 'incr', -3, { succeeded: true, responses: done })).toBe(-12);
   const first = [{ response_txn: { succeeded: true, responses: done } }];
-  expect(answered('counter', 'incr', -3, { responses: first })).toBe(-12);
+  expect(recordedValue('counter', 'incr', -3, { responses: first })).toBe(-12);
   // An increment with a different step writes nothing.
-  const { told } = requestFor('counter', 'incr', 5);
-  expect(told({ responses: [{ response_txn: {} }] })).toBeUndefined();
+  const { parseResponse } = requestFor('counter', 'incr', 5);
+  expect(parseResponse({ responses: [{ response_txn: {} }] })).toBeUndefined();
 });
 
 test('a lock is a key with a lease, and its token is the create revision', () => {
   expect(requestFor('lease-lock', 'acquire', 1_200).leaseSeconds).toBe(2);
   expect(requestFor('lease-lock', 'acquire', null).leaseSeconds).toBeUndefined();
-  expect(asked('lease-lock', 'acquire', 1_200)).toMatchObject([
+  expect(describeRequest('lease-lock', 'acquire', 1_200)).toMatchObject([
     '/v3/kv/txn',
     { success: [{ request_put: { lease: '77' } }] },
   ]);
-  expect(asked('lease-lock', 'renew', [9, 1_200])).toMatchObject([
+  expect(describeRequest('lease-lock', 'renew', [9, 1_200])).toMatchObject([
     '/v3/kv/txn',
     {
       compare: [{ target: 'CREATE', result: 'EQUAL', create_revision: '9' }],
       success: [{ request_put: { lease: '77' } }],
     },
   ]);
-  expect(asked('lease-lock', 'release', 9)).toMatchObject([
+  expect(describeRequest('lease-lock', 'release', 9)).toMatchObject([
     '/v3/kv/txn',
     { compare: [{ create_revision: '9' }], success: [{ request_delete_range: { key: 'k' } }] },
   ]);
   const got = { succeeded: true, header: { revision: '9' } };
-  expect(answered('lease-lock', 'acquire', null, got)).toBe(9);
-  expect(answered('lease-lock', 'acquire', null, {})).toEqual([null, false]);
+  expect(recordedValue('lease-lock', 'acquire', null, got)).toBe(9);
+  expect(recordedValue('lease-lock', 'acquire', null, {})).toEqual([null, false]);
 });
 
 test('a transaction compares, reads and writes in one request', () => {
-  const parts = [
+  const setup = [
     ['if', 'a', 1],
     ['read', 'b', null],
     ['write', 'a', 2],
     ['delete', 'b', null],
   ];
-  expect(asked('txn-kv', 'txn', parts)).toEqual([
+  expect(describeRequest('txn-kv', 'txn', setup)).toEqual([
     '/v3/kv/txn',
     {
       compare: [{ key: 'k/a', target: 'VALUE', result: 'EQUAL', value: '1' }],
@@ -153,13 +161,13 @@ test('a transaction compares, reads and writes in one request', () => {
     { response_put: {} },
     { response_delete_range: {} },
   ];
-  expect(answered('txn-kv', 'txn', parts, { succeeded: true, responses })).toEqual([
+  expect(recordedValue('txn-kv', 'txn', setup, { succeeded: true, responses })).toEqual([
     ['if', 'a', 1],
     ['read', 'b', 7],
     ['write', 'a', 2],
     ['delete', 'b', null],
   ]);
-  expect(answered('txn-kv', 'txn', parts, {})).toEqual([parts, false]);
+  expect(recordedValue('txn-kv', 'txn', setup, {})).toEqual([setup, false]);
 });
 
 test('the etcd target does not support operations that need several requests', () => {

@@ -16,7 +16,7 @@ export interface GatewayRequest {
   /** @param lease - the id of the granted lease */
   readonly body: (lease?: string) => object;
   /** Returns undefined if nothing was applied, because the key's value is incompatible. */
-  readonly told: (answer: Fields) => Told | undefined;
+  readonly parseResponse: (response: Fields) => Told | undefined;
 }
 
 /** The models in which each operation is a single etcd request. */
@@ -69,8 +69,8 @@ export function requestOf(
   if (model === 'set' || model === 'append-list') {
     return {
       path: '/v3/kv/range',
-      body: () => ({ ...under(key), ...IN_ORDER, ...serializable }),
-      told: ({ kvs }) => {
+      body: () => ({ ...under(key), ...SORT_BY_CREATION, ...serializable }),
+      parseResponse: ({ kvs }) => {
         const elements = recordsOf(kvs).map(({ value }) => fromBase64(value));
         const value = model === 'set' ? elements : elements.length === 0 ? null : elements.join('');
         return { value, applied: true };
@@ -80,9 +80,9 @@ export function requestOf(
   return {
     path: '/v3/kv/range',
     body: () => ({ key: toBase64(key), ...serializable }),
-    told: ({ kvs }) => {
+    parseResponse: ({ kvs }) => {
       const [found] = recordsOf(kvs);
-      if (model === 'counter') return { value: String(sumOf(found)), applied: true };
+      if (model === 'counter') return { value: String(counterValue(found)), applied: true };
       return { value: valueOf(found), applied: true };
     },
   };
@@ -93,7 +93,7 @@ export function under(name: string): object {
   // '0' is the character after '/'.
   return { key: toBase64(`${name}/`), range_end: toBase64(`${name}0`) };
 }
-const IN_ORDER = { sort_order: 'ASCEND', sort_target: 'CREATE' };
+const SORT_BY_CREATION = { sort_order: 'ASCEND', sort_target: 'CREATE' };
 
 function commandRequest(
   model: string,
@@ -102,34 +102,40 @@ function commandRequest(
 ): GatewayRequest | undefined {
   switch (command.type) {
     case 'put':
-      return simply('/v3/kv/put', put(command.key, command.value));
+      return unconditionalRequest('/v3/kv/put', put(command.key, command.value));
     case 'delete':
-      return simply('/v3/kv/deleterange', { key: toBase64(command.key) });
+      return unconditionalRequest('/v3/kv/deleterange', { key: toBase64(command.key) });
     case 'cas': {
       const { key, from, to } = command;
       const change = to === null ? deletion(key) : { request_put: put(key, to) };
-      return conditional([holds(key, from)], [change]);
+      return conditionalRequest([compareValue(key, from)], [change]);
     }
     case 'incr':
       return model === 'counter' ? increment(command.key, command.by) : undefined;
     case 'set-add':
       // Adding the same element again is idempotent.
-      return simply('/v3/kv/put', put(`${command.key}/${command.element}`, command.element));
+      return unconditionalRequest(
+        '/v3/kv/put',
+        put(`${command.key}/${command.element}`, command.element),
+      );
     case 'append':
       // Each element gets a unique key, and its revision determines its position.
-      return simply('/v3/kv/put', put(`${command.key}/${crypto.randomUUID()}`, command.value));
+      return unconditionalRequest(
+        '/v3/kv/put',
+        put(`${command.key}/${crypto.randomUUID()}`, command.value),
+      );
     case 'txn': {
       const { compares, success } = command;
       if (TRANSACTION_MODELS.includes(model)) {
         return transactionRequest(model, success, { isSerializable });
       }
-      const requests = success.map((operation) => operationOf(operation, isSerializable));
+      const requests = success.map((operation) => toTxnOperation(operation, isSerializable));
       return {
-        ...conditional(
-          compares.map(({ key, value }) => holds(key, value)),
+        ...conditionalRequest(
+          compares.map(({ key, value }) => compareValue(key, value)),
           requests,
         ),
-        told: ({ succeeded, responses }) => ({
+        parseResponse: ({ succeeded, responses }) => ({
           value: recordsOf(responses).map(({ response_range: range }) =>
             valueOf(recordsOf(fieldsOf(range)?.['kvs'])[0]),
           ),
@@ -139,19 +145,22 @@ function commandRequest(
     }
     case 'acquire':
       return {
-        ...holding(command.key, { is: absent(command.key), ttlMs: command.ttlMs }),
+        ...putLockRequest(command.key, { is: compareAbsent(command.key), ttlMs: command.ttlMs }),
         // The fencing token is the revision that created the key, which always increases.
-        told: (answer) =>
-          answer['succeeded'] === true
-            ? { value: numberOf(headerOf(answer)['revision']), applied: true }
+        parseResponse: (response) =>
+          response['succeeded'] === true
+            ? { value: numberOf(headerOf(response)['revision']), applied: true }
             : { value: null, applied: false },
       };
     case 'renew': {
       const { key, token, ttlMs } = command;
-      return holding(key, { is: madeIn(key, token), ttlMs });
+      return putLockRequest(key, { is: compareCreateRevision(key, token), ttlMs });
     }
     case 'release':
-      return conditional([madeIn(command.key, command.token)], [deletion(command.key)]);
+      return conditionalRequest(
+        [compareCreateRevision(command.key, command.token)],
+        [deletion(command.key)],
+      );
     // etcd cannot find and delete the first key of a range in one request, and has no sessions.
     case 'dequeue':
     case 'enqueue':
@@ -165,16 +174,19 @@ function commandRequest(
   }
 }
 
-function simply(path: string, body: object): GatewayRequest {
-  return { path, body: () => body, told: () => ({ value: null, applied: true }) };
+function unconditionalRequest(path: string, body: object): GatewayRequest {
+  return { path, body: () => body, parseResponse: () => ({ value: null, applied: true }) };
 }
 
 /** Proto3 omits false values, so `succeeded` is absent when the comparison fails. */
-function conditional(compare: readonly object[], success: readonly object[]): GatewayRequest {
+function conditionalRequest(
+  compare: readonly object[],
+  success: readonly object[],
+): GatewayRequest {
   return {
     path: '/v3/kv/txn',
     body: () => ({ compare, success }),
-    told: ({ succeeded }) => ({ value: null, applied: succeeded === true }),
+    parseResponse: ({ succeeded }) => ({ value: null, applied: succeeded === true }),
   };
 }
 
@@ -188,21 +200,21 @@ function deletion(key: string): object {
 }
 
 /** Compares a key's value, where null means that the key is absent. */
-function holds(key: string, value: string | null): object {
-  if (value === null) return absent(key);
+function compareValue(key: string, value: string | null): object {
+  if (value === null) return compareAbsent(key);
   return { key: toBase64(key), target: 'VALUE', result: 'EQUAL', value: toBase64(value) };
 }
 
-function absent(key: string): object {
+function compareAbsent(key: string): object {
   return { key: toBase64(key), target: 'VERSION', result: 'EQUAL', version: '0' };
 }
 
-function madeIn(key: string, revision: number): object {
+function compareCreateRevision(key: string, revision: number): object {
   const create_revision = String(revision);
   return { key: toBase64(key), target: 'CREATE', result: 'EQUAL', create_revision };
 }
 
-function operationOf(operation: Operation, isSerializable: boolean): object {
+function toTxnOperation(operation: Operation, isSerializable: boolean): object {
   const { type, key } = operation;
   if (type === 'delete') return deletion(key);
   if (type === 'put') return { request_put: put(key, operation.value) };
@@ -215,15 +227,15 @@ function operationOf(operation: Operation, isSerializable: boolean): object {
  * Puts a lock's key, which lives as long as its lease, or forever without one. Putting it again
  * attaches the new lease and preserves the create revision.
  */
-function holding(
+function putLockRequest(
   key: string,
   { is, ttlMs }: { readonly is: object; readonly ttlMs: number },
 ): GatewayRequest {
-  const isForGood = ttlMs >= EXPIRY_MS_MAX;
+  const neverExpires = ttlMs >= EXPIRY_MS_MAX;
   return {
-    ...conditional([], []),
+    ...conditionalRequest([], []),
     // Lease TTLs are whole seconds, and etcd may extend them.
-    ...(isForGood ? {} : { leaseSeconds: Math.ceil(ttlMs / 1000) }),
+    ...(neverExpires ? {} : { leaseSeconds: Math.ceil(ttlMs / 1000) }),
     body: (lease) => ({ compare: [is], success: [{ request_put: put(key, 'held', lease) }] }),
   };
 }
@@ -234,25 +246,25 @@ function holding(
  */
 function increment(key: string, by: number): GatewayRequest {
   const count = [{ request_put: put(key, String(by)) }, { request_range: { key: toBase64(key) } }];
-  const first = { compare: [absent(key)], success: count };
+  const first = { compare: [compareAbsent(key)], success: count };
   return {
     path: '/v3/kv/txn',
     body: () => ({
-      compare: [holds(key, String(by))],
+      compare: [compareValue(key, String(by))],
       success: count,
       failure: [{ request_txn: first }],
     }),
-    told({ succeeded, responses }) {
+    parseResponse({ succeeded, responses }) {
       const inner = fieldsOf(recordsOf(responses)[0]?.['response_txn']);
       const done = succeeded === true ? responses : inner?.['responses'];
       const range = fieldsOf(recordsOf(done)[1]?.['response_range']);
       const [found] = recordsOf(range?.['kvs']);
-      return found === undefined ? undefined : { value: sumOf(found), applied: true };
+      return found === undefined ? undefined : { value: counterValue(found), applied: true };
     },
   };
 }
 
-function sumOf(found: Fields | undefined): number {
+function counterValue(found: Fields | undefined): number {
   return found === undefined ? 0 : Number(fromBase64(found['value'])) * numberOf(found['version']);
 }
 

@@ -83,25 +83,25 @@ const parser = defineSettings<EtcdTunables>('etcd', 'GONG-E227', DEFINITIONS, {
 
 /** @throws UserError (`usage`): GONG-E226 for an unknown name, GONG-E227 for invalid values */
 export function parseTunables(settings: RawSettings): EtcdTunables {
-  refusePasswords(settings);
-  const tunables = parser.parse(settings);
-  const { heartbeatIntervalNs, electionTimeoutNs } = tunables;
+  rejectPasswords(settings);
+  const parsed = parser.parse(settings);
+  const { heartbeatIntervalNs, electionTimeoutNs } = parsed;
   // etcd's flags take whole milliseconds.
   if ([heartbeatIntervalNs, electionTimeoutNs].some((ns) => ns % MILLISECOND !== 0)) {
-    throw refused(
+    throw invalidSettingError(
       'etcd timeouts must be whole milliseconds',
       'a fraction of a millisecond would be lost',
       'for example --set etcd.heartbeatInterval=100ms',
     );
   }
   if (electionTimeoutNs < 5 * heartbeatIntervalNs) {
-    throw refused(
+    throw invalidSettingError(
       'the election timeout is too short for the heartbeat interval',
       `etcd does not start unless the timeout is at least five times ${formatDuration(heartbeatIntervalNs)}`,
       'set etcd.electionTimeout to ten times etcd.heartbeatInterval',
     );
   }
-  return tunables;
+  return parsed;
 }
 
 export function resolveSettings(settings: RawSettings): RawSettings {
@@ -110,16 +110,16 @@ export function resolveSettings(settings: RawSettings): RawSettings {
 }
 
 /** Rejects a password in the settings, such as `etcd.user=NAME:PASSWORD`, without repeating it. */
-function refusePasswords(settings: RawSettings): void {
+function rejectPasswords(settings: RawSettings): void {
   const isInUser = (settings['etcd.user'] ?? '').includes(':');
   if (!isInUser && settings['etcd.password'] === undefined) return;
-  throw refused(
+  throw invalidSettingError(
     isInUser ? 'etcd.user contains a password' : 'etcd.password is not a setting',
     'settings are saved in the run directory, which is meant to be shared',
     'put the password in the environment variable ETCDCTL_PASSWORD, or pass --set etcd.passwordFile=FILE',
   );
 }
 
-function refused(what: string, why: string, fix: string): UserError {
+function invalidSettingError(what: string, why: string, fix: string): UserError {
   return new UserError({ kind: 'usage', code: 'GONG-E227', what, why, fix });
 }

@@ -32,20 +32,20 @@ export const STANDS_BY = 'standsBy';
 /** A standby node's error for all other requests. */
 export const NO_MEMBER = 'gong: this node is no member';
 
-const ASK_MS_MAX = 2_000;
+const REQUEST_MS_MAX = 2_000;
 
 /** Serves etcd's client port without performing any request, until the node is invited. */
 export async function standBy(node: KeptNode): Promise<Invitation> {
   const invited = Promise.withResolvers<Invitation>();
   const server = createServer((request, response) => {
-    const answered = answerTo(node, request).then(({ status, body, invitation }) => {
+    const responded = handleRequest(node, request).then(({ status, body, invitation }) => {
       response.writeHead(status, { 'content-type': 'application/json' });
       response.end(JSON.stringify(body), () => {
         if (invitation !== undefined) invited.resolve(invitation);
       });
     });
     // The client disconnected or sent an invalid request.
-    answered.catch(() => response.destroy());
+    responded.catch(() => response.destroy());
   });
   server.on('error', invited.reject);
   server.listen(node.clientPort, node.host);
@@ -57,21 +57,21 @@ export async function standBy(node: KeptNode): Promise<Invitation> {
   return invitation;
 }
 
-interface Answer {
+interface StandbyResponse {
   readonly status: number;
   readonly body: object;
   /** The invitation that this response accepts. */
   readonly invitation?: Invitation;
 }
 
-async function answerTo(node: KeptNode, request: IncomingMessage): Promise<Answer> {
-  const asked = await text(request);
+async function handleRequest(node: KeptNode, request: IncomingMessage): Promise<StandbyResponse> {
+  const message = await text(request);
   if (request.url === '/v3/maintenance/status') {
     return { status: 200, body: { header: {}, [STANDS_BY]: node.name } };
   }
   if (request.url !== JOIN) return { status: 503, body: { error: NO_MEMBER, message: NO_MEMBER } };
-  const invitation = JSON.parse(asked) as Invitation;
-  const unaware = await unawareOf(node, invitation);
+  const invitation = JSON.parse(message) as Invitation;
+  const unaware = await findUnawareMembers(node, invitation);
   if (unaware.length === 0) return { status: 200, body: {}, invitation };
   const error = `these members do not know the new member yet: ${unaware.join(', ')}`;
   return { status: 503, body: { error, message: error } };
@@ -82,7 +82,7 @@ async function answerTo(node: KeptNode, request: IncomingMessage): Promise<Answe
  * one of them. SAFETY: a lagging member could return this node's id from before its removal. With
  * that id and no data, the node could vote twice in one term.
  */
-async function unawareOf(
+async function findUnawareMembers(
   { name, peers }: KeptNode,
   { id, members }: Invitation,
 ): Promise<readonly string[]> {
@@ -93,10 +93,12 @@ async function unawareOf(
   const known = await Promise.all(
     others.map(async (other) => {
       try {
-        const asked = get(`${peers[other]}/members`, { signal: AbortSignal.timeout(ASK_MS_MAX) });
+        const message = get(`${peers[other]}/members`, {
+          signal: AbortSignal.timeout(REQUEST_MS_MAX),
+        });
         // Errors after the response has started are reported by the response stream.
-        asked.on('error', () => {});
-        const [response]: readonly IncomingMessage[] = await once(asked, 'response');
+        message.on('error', () => {});
+        const [response]: readonly IncomingMessage[] = await once(message, 'response');
         // Match the text, because these ids are numbers too large for JSON.parse.
         return response !== undefined && new RegExp(`"id":${id}\\b`).test(await text(response));
       } catch {

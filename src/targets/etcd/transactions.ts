@@ -30,7 +30,7 @@ export function transactionRequest(
       return { request_range: { ...range, serializable: isSerializable } };
     }
     // A transaction's nth write to a register overwrites the nth write of earlier transactions.
-    const earlier = operations.slice(0, i).filter((its) => its.key === key && 'value' in its);
+    const earlier = operations.slice(0, i).filter((item) => item.key === key && 'value' in item);
     const unique = operation.type === 'append' ? `-${operation.value}` : '';
     const name = `${key}/${String(earlier.length).padStart(3, '0')}${unique}`;
     return { request_put: { key: toBase64(name), value: toBase64(operation.value) } };
@@ -38,7 +38,7 @@ export function transactionRequest(
   return {
     path: '/v3/kv/txn',
     body: () => ({ success }),
-    told: ({ responses }) => ({
+    parseResponse: ({ responses }) => ({
       value: recordsOf(responses).map((response) => {
         const values = valuesInOrder(response);
         return model === 'list-append' ? values.join('') : (values.at(-1) ?? null);

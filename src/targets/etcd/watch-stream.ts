@@ -20,8 +20,8 @@ export function streamWatch(
   // Each message is one line, which may arrive in several chunks.
   const decoder = new TextDecoder();
   let rest = '';
-  const take = (piece: Uint8Array): void => {
-    const lines = (rest + decoder.decode(piece, { stream: true })).split('\n');
+  const take = (chunk: Uint8Array): void => {
+    const lines = (rest + decoder.decode(chunk, { stream: true })).split('\n');
     rest = lines.pop() ?? '';
     for (const line of lines.filter((each) => each !== '')) {
       const result = fieldsOf(fieldsOf(tryParseJson(line))?.['result']);

@@ -45,8 +45,8 @@ export class Watcher implements AsyncDisposable {
     const leftNs = (): number => Math.max(0, (endMs - performance.now()) * 1e6);
     for (;;) {
       if (this.#isCompacted) {
-        const trouble = await this.#readCompacted(leftNs());
-        if (trouble !== undefined) return trouble;
+        const error = await this.#readCompacted(leftNs());
+        if (error !== undefined) return error;
       }
       if (this.#lastRevision >= revision) return this.#events;
       const events = await this.#next(revision, leftNs());
@@ -75,7 +75,7 @@ export class Watcher implements AsyncDisposable {
     if (found.type !== 'answer') {
       return `events before revision ${to + 1} were compacted, and reading their keys failed: ${found.error}`;
     }
-    for (const pair of recordsOf(found.answer['kvs'])) this.#keep(pair);
+    for (const pair of recordsOf(found.answer['kvs'])) this.#record(pair);
     this.#lastRevision = to;
     return undefined;
   }
@@ -113,22 +113,22 @@ export class Watcher implements AsyncDisposable {
     streamWatch(connection, {
       request,
       headers: headersOf(this.#access, this.#url),
-      onResult: (result) => this.#take(result),
+      onResult: (result) => this.#handleResult(result),
       onEnd: end,
     });
   }
 
-  #take(result: Fields): void {
+  #handleResult(result: Fields): void {
     if (result['canceled'] === true) this.#firstRevision = numberOf(result['compact_revision']);
     for (const event of recordsOf(result['events'])) {
       // Proto3 omits the type of a put event, because its value is 0.
       if (event['type'] !== undefined && event['type'] !== 'PUT') continue;
-      this.#keep(fieldsOf(event['kv']) ?? {});
+      this.#record(fieldsOf(event['kv']) ?? {});
     }
     this.#listener?.();
   }
 
-  #keep(pair: Fields): void {
+  #record(pair: Fields): void {
     const revision = numberOf(pair['mod_revision']);
     this.#events.push({ revision, value: fromBase64(pair['value']) });
     this.#lastRevision = Math.max(this.#lastRevision, revision);

@@ -33,7 +33,7 @@ export class Watching implements AsyncDisposable {
     options: {
       readonly isSerializable: boolean;
       readonly deadlineNs: number;
-      readonly served: (answer: Fields) => Served;
+      readonly served: (response: Fields) => Served;
     },
   ): Promise<Completion> {
     const { isSerializable, deadlineNs, served } = options;
@@ -60,10 +60,10 @@ export class Watching implements AsyncDisposable {
     const watcher = this.#watchers.get(key) ?? new Watcher(this.#url, under(key), this.#access);
     this.#watchers.delete(key);
     this.#watchers.set(key, watcher);
-    for (const [oldest, its] of this.#watchers) {
+    for (const [oldest, item] of this.#watchers) {
       if (this.#watchers.size <= WATCHERS_MAX) break;
       this.#watchers.delete(oldest);
-      void its[Symbol.asyncDispose]();
+      void item[Symbol.asyncDispose]();
     }
     return watcher;
   }

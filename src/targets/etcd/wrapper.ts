@@ -13,9 +13,9 @@ import { type KeptNode, standBy } from './standing-by.ts';
 
 // Gong generated this argument, so it needs no validation.
 const node = JSON.parse(process.argv[2] ?? '') as KeptNode;
-const stored = path.join(node.dataDir, 'member');
+const memberDir = path.join(node.dataDir, 'member');
 /** The data of a former membership. Its presence keeps the node from bootstrapping again. */
-const left = path.join(node.dataDir, 'left');
+const formerMemberDir = path.join(node.dataDir, 'left');
 let etcd: ChildProcess | undefined;
 let isEnding = false;
 
@@ -30,18 +30,18 @@ process.stdin.on('close', () => end('SIGKILL'));
 process.stdin.resume();
 
 function hasJoined(): boolean {
-  return existsSync(path.join(stored, 'wal'));
+  return existsSync(path.join(memberDir, 'wal'));
 }
 
-interface Beginning {
+interface StartOptions {
   readonly flags: readonly string[];
   readonly isInvited: boolean;
 }
 
 /** Returns etcd's initial-cluster flags, waiting for an invitation if the node is not a member. */
-async function beginning(): Promise<Beginning> {
+async function waitForStartOptions(): Promise<StartOptions> {
   if (hasJoined()) return { flags: [], isInvited: false };
-  const isFounder = node.founders !== null && !existsSync(left);
+  const isFounder = node.founders !== null && !existsSync(formerMemberDir);
   const members = isFounder ? node.founders : (await standBy(node)).members;
   const state = isFounder ? 'new' : 'existing';
   const flags = [`--initial-cluster=${members}`, `--initial-cluster-state=${state}`];
@@ -64,17 +64,17 @@ async function runEtcd(flags: readonly string[]): Promise<boolean> {
 }
 
 for (;;) {
-  const { flags, isInvited } = await beginning();
+  const { flags, isInvited } = await waitForStartOptions();
   const isRemoved = await runEtcd(flags);
   if (isEnding) process.exit(0);
-  const isTurnedAway = isInvited && !hasJoined();
-  if (!isRemoved && !isTurnedAway) {
+  const isJoinRejected = isInvited && !hasJoined();
+  if (!isRemoved && !isJoinRejected) {
     const { signalCode = null, exitCode = null } = etcd ?? {};
     if (signalCode !== null) process.kill(process.pid, signalCode);
     process.exit(exitCode ?? 1);
   }
   etcd = undefined;
-  rmSync(left, { recursive: true, force: true });
-  if (existsSync(stored)) renameSync(stored, left);
-  else mkdirSync(left);
+  rmSync(formerMemberDir, { recursive: true, force: true });
+  if (existsSync(memberDir)) renameSync(memberDir, formerMemberDir);
+  else mkdirSync(formerMemberDir);
 }

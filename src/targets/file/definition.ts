@@ -4,29 +4,29 @@ import { usageError } from '../../lib/failure-message.ts';
 import type { NodeRole } from '../../lib/roles.ts';
 import type { UserError } from '../../lib/user-error.ts';
 
-const SHAPE = 'see docs/own-store.md';
+const SEE_DOCS = 'see docs/own-store.md';
 
 /** Returns the error for a target member that is missing or has the wrong type. */
-function badMember(file: string, member: string, why: string): UserError {
+function invalidMemberError(file: string, member: string, why: string): UserError {
   return usageError({
     code: 'GONG-E143',
     what: `${file}: target.${member} ${why}`,
     why: 'Gong cannot use the target without a valid value',
-    fix: `correct the member in the target file; ${SHAPE}`,
+    fix: `correct the member in the target file; ${SEE_DOCS}`,
   });
 }
 
 /** Returns the error for an unknown target member, which would otherwise be ignored silently. */
-function unknownMember(file: string, member: string, known: readonly string[]): UserError {
+function unknownMemberError(file: string, member: string, known: readonly string[]): UserError {
   return usageError({
     code: 'GONG-E143',
     what: `${file}: target.${member} is not a known member`,
     why: `the known members are ${known.join(', ')}; a misspelled one would be ignored silently`,
-    fix: `correct the name, or declare it outside the target object; ${SHAPE}`,
+    fix: `correct the name, or declare it outside the target object; ${SEE_DOCS}`,
   });
 }
 
-type Kind =
+type MemberType =
   | 'string'
   | 'function'
   | 'boolean'
@@ -38,7 +38,7 @@ type Kind =
 /** The members of a target definition, with their types and whether they are optional. */
 const MEMBERS: readonly (readonly [
   member: keyof TargetDefinition,
-  kind: Kind,
+  kind: MemberType,
   isOptional: boolean,
 ])[] = [
   ['name', 'string', true],
@@ -57,7 +57,7 @@ const MEMBERS: readonly (readonly [
   ['admin', 'object of functions', true],
 ];
 
-const ADMIN: readonly string[] = [
+const ADMIN_MEMBERS: readonly string[] = [
   'members',
   'changeMembers',
   'transferLeadership',
@@ -74,66 +74,75 @@ export function asDefinition(file: string, exported: unknown): TargetDefinition 
       code: 'GONG-E143',
       what: `${file}: the target is ${exported === null ? 'null' : `a ${typeof exported}`}, not an object`,
       why: 'a target must be an object with functions, promises, probe and connect',
-      fix: `export an object: export const target = { … }; ${SHAPE}`,
+      fix: `export an object: export const target = { … }; ${SEE_DOCS}`,
     });
   }
   for (const [member, kind, isOptional] of MEMBERS) {
     const value: unknown = Reflect.get(exported, member);
     if (value === undefined && isOptional) continue;
-    if (value === undefined) throw badMember(file, member, `is missing (expected type: ${kind})`);
+    if (value === undefined)
+      throw invalidMemberError(file, member, `is missing (expected type: ${kind})`);
     if (!isOfKind(value, kind))
-      throw badMember(file, member, `has the wrong type (expected: ${kind})`);
+      throw invalidMemberError(file, member, `has the wrong type (expected: ${kind})`);
   }
   const known = MEMBERS.map(([member]): string => member);
   const unknown = Object.keys(exported).filter((name) => !known.includes(name));
   if (unknown[0] !== undefined && isLiteral(exported)) {
-    throw unknownMember(file, unknown[0], known);
+    throw unknownMemberError(file, unknown[0], known);
   }
   const definition = exported as TargetDefinition;
-  const strange = Object.keys(definition.admin ?? {}).find((name) => !ADMIN.includes(name));
-  if (strange !== undefined) throw unknownMember(file, `admin.${strange}`, ADMIN);
+  const unknownName = Object.keys(definition.admin ?? {}).find(
+    (name) => !ADMIN_MEMBERS.includes(name),
+  );
+  if (unknownName !== undefined)
+    throw unknownMemberError(file, `admin.${unknownName}`, ADMIN_MEMBERS);
   if (definition.roles !== undefined) checkRoles(file, definition.roles);
   return definition;
 }
 
-const ROLE: readonly string[] = ['name', 'nodes', 'servesClients'] satisfies (keyof NodeRole)[];
+const ROLE_MEMBERS: readonly string[] = [
+  'name',
+  'nodes',
+  'servesClients',
+] satisfies (keyof NodeRole)[];
 
 function checkRoles(file: string, list: readonly unknown[]): void {
   const roles = list.map((role, i) => asRole(file, `roles[${i}]`, role));
   if (new Set(roles.map(({ name }) => name)).size < roles.length) {
-    throw badMember(file, 'roles', 'contains a duplicate name');
+    throw invalidMemberError(file, 'roles', 'contains a duplicate name');
   }
   if (roles.filter(({ nodes }) => nodes === undefined).length !== 1) {
-    throw badMember(
+    throw invalidMemberError(
       file,
       'roles',
       'must have exactly one role without a nodes count, which gets the remaining nodes',
     );
   }
   if (roles.every(({ servesClients }) => servesClients === false)) {
-    throw badMember(file, 'roles', 'has no role that serves clients');
+    throw invalidMemberError(file, 'roles', 'has no role that serves clients');
   }
 }
 
 function asRole(file: string, member: string, role: unknown): Record<string, unknown> {
   if (!isRecord(role) || !isOfKind(role['name'], 'string')) {
-    throw badMember(file, member, 'must be an object with a name');
+    throw invalidMemberError(file, member, 'must be an object with a name');
   }
-  const strange = Object.keys(role).find((name) => !ROLE.includes(name));
-  if (strange !== undefined) throw unknownMember(file, `${member}.${strange}`, ROLE);
+  const unknownName = Object.keys(role).find((name) => !ROLE_MEMBERS.includes(name));
+  if (unknownName !== undefined)
+    throw unknownMemberError(file, `${member}.${unknownName}`, ROLE_MEMBERS);
   const { nodes = 1, servesClients = true } = role;
   if (!Number.isInteger(nodes) || Number(nodes) < 1) {
-    throw badMember(file, `${member}.nodes`, 'must be a positive integer');
+    throw invalidMemberError(file, `${member}.nodes`, 'must be a positive integer');
   }
   if (typeof servesClients === 'boolean') return role;
-  throw badMember(file, `${member}.servesClients`, 'must be a boolean');
+  throw invalidMemberError(file, `${member}.servesClients`, 'must be a boolean');
 }
 
 function isLiteral(value: object): boolean {
   return Object.getPrototypeOf(value) === Object.prototype;
 }
 
-function isOfKind(value: unknown, kind: Kind): boolean {
+function isOfKind(value: unknown, kind: MemberType): boolean {
   switch (kind) {
     case 'string':
       return typeof value === 'string' && value !== '';
@@ -171,19 +180,19 @@ export function findWeaknessProblem(promise: ConsistencyPromise): string | undef
   if (allows !== undefined && consistency === 'linearizable') {
     return "allows requires consistency: 'weaker'; a linearizable guarantee may only have weaknesses";
   }
-  if (allows !== undefined && !areKinds(allows)) return `allows ${MUST_BE_KINDS}`;
+  if (allows !== undefined && !areAnomalyKinds(allows)) return `allows ${MUST_BE_KINDS}`;
   if (!Array.isArray(weaknesses)) return 'weaknesses must be an array';
   for (const [i, weakness] of weaknesses.entries()) {
-    const place = `weaknesses[${i}]`;
-    if (!isRecord(weakness)) return `${place} must be an object with allows and note`;
+    const label = `weaknesses[${i}]`;
+    if (!isRecord(weakness)) return `${label} must be an object with allows and note`;
     const { allows: kinds, note, faults, needsOldLeader: _, ...rest } = weakness;
     const [unknown] = Object.keys(rest);
     if (unknown !== undefined)
-      return `${place}.${unknown} is not a known member (allows, note, faults)`;
-    if (!areKinds(kinds)) return `${place}.allows ${MUST_BE_KINDS}`;
-    if (!isOfKind(note, 'string')) return `${place}.note must be a string`;
+      return `${label}.${unknown} is not a known member (allows, note, faults)`;
+    if (!areAnomalyKinds(kinds)) return `${label}.allows ${MUST_BE_KINDS}`;
+    if (!isOfKind(note, 'string')) return `${label}.note must be a string`;
     if (faults !== undefined && !isOfKind(faults, 'list of strings')) {
-      return `${place}.faults must be an array of fault kinds, such as ['kill']`;
+      return `${label}.faults must be an array of fault kinds, such as ['kill']`;
     }
   }
   return undefined;
@@ -191,7 +200,7 @@ export function findWeaknessProblem(promise: ConsistencyPromise): string | undef
 
 const MUST_BE_KINDS = `must be an array of anomaly kinds: ${ANOMALY_KINDS.join(', ')}`;
 
-function areKinds(value: unknown): boolean {
+function areAnomalyKinds(value: unknown): boolean {
   return Array.isArray(value) && value.every((name) => ANOMALY_KINDS.some((kind) => kind === name));
 }
 

@@ -4,7 +4,7 @@ const TEXT_MAX = 300;
 /** Formats any thrown value as one line of bounded length. Never throws. */
 export function errorText(error: unknown): string {
   try {
-    return oneLine(error instanceof Error ? named(error) : shown(error));
+    return oneLine(error instanceof Error ? formatWithName(error) : shown(error));
   } catch {
     // A getter of the error threw.
     return '(unprintable error)';
@@ -34,7 +34,7 @@ export function shown(value: unknown): string {
   }
 }
 
-function named(error: Error): string {
+function formatWithName(error: Error): string {
   const { name } = error;
   const message = messageOf(error);
   // The completion type already shows that a request was never sent.

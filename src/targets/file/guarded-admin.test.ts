@@ -12,31 +12,31 @@ const VOTERS = [nodeId('n1')];
 
 const guarded = (admin: object): TargetAdmin => guardedAdmin(admin, new UserCode('./mine.ts'));
 
-const changed = (answer: () => unknown) =>
-  guarded({ changeMembers: answer }).changeMembers?.('', VOTERS, LIMIT_NS);
+const changed = (response: () => unknown) =>
+  guarded({ changeMembers: response }).changeMembers?.('', VOTERS, LIMIT_NS);
 
-const transferred = (answer: () => unknown) =>
-  guarded({ transferLeadership: answer }).transferLeadership?.('', nodeId('n1'), LIMIT_NS);
+const transferred = (response: () => unknown) =>
+  guarded({ transferLeadership: response }).transferLeadership?.('', nodeId('n1'), LIMIT_NS);
 
 test.each([
   ['a membership change', changed] as const,
   ['a leadership transfer', transferred] as const,
 ])(
   "a target file's valid result for %s is passed on, and any other is an unknown outcome",
-  async (_, ask) => {
-    expect(await ask(async () => ({ type: 'done', more: 1 }))).toEqual({ type: 'done' });
+  async (_, send) => {
+    expect(await send(async () => ({ type: 'done', more: 1 }))).toEqual({ type: 'done' });
     const refused = { type: 'refused', error: 'not the leader' };
-    expect(await ask(() => refused)).toEqual(refused);
-    for (const strange of [undefined, null, 7, 'done', {}, { type: 'ok' }, { type: 'refused' }]) {
-      expect(await ask(() => strange)).toMatchObject({ type: 'unknown' });
+    expect(await send(() => refused)).toEqual(refused);
+    for (const invalid of [undefined, null, 7, 'done', {}, { type: 'ok' }, { type: 'refused' }]) {
+      expect(await send(() => invalid)).toMatchObject({ type: 'unknown' });
     }
     const lost = new Error('socket hang up');
-    expect(await ask(async () => Promise.reject(lost))).toEqual({
+    expect(await send(async () => Promise.reject(lost))).toEqual({
       type: 'unknown',
       error: 'socket hang up',
     });
     const unsent = new NeverSentError('nobody listens');
-    expect(await ask(async () => Promise.reject(unsent))).toMatchObject({ type: 'refused' });
+    expect(await send(async () => Promise.reject(unsent))).toMatchObject({ type: 'refused' });
   },
 );
 
@@ -48,17 +48,17 @@ test('an admin request that never settles times out with an unknown outcome', as
 });
 
 test('a member list is accepted only if it consists of node names', async () => {
-  const told = async (answer: unknown) =>
-    guarded({ members: async () => answer }).members?.('', LIMIT_NS);
-  expect(await told({ voters: ['n1', 'n2'] })).toEqual({
+  const parse = async (response: unknown) =>
+    guarded({ members: async () => response }).members?.('', LIMIT_NS);
+  expect(await parse({ voters: ['n1', 'n2'] })).toEqual({
     voters: ['n1', 'n2'],
     outgoing: [],
     learners: [],
   });
-  const whole = { voters: ['n1'], outgoing: ['n2'], learners: ['n3'] };
-  expect(await told(whole)).toEqual(whole);
-  for (const strange of [undefined, null, [], { voters: 'n1' }, { voters: [1] }]) {
-    expect(await told(strange)).toBeUndefined();
+  const complete = { voters: ['n1'], outgoing: ['n2'], learners: ['n3'] };
+  expect(await parse(complete)).toEqual(complete);
+  for (const invalid of [undefined, null, [], { voters: 'n1' }, { voters: [1] }]) {
+    expect(await parse(invalid)).toBeUndefined();
   }
   expect(
     await guarded({ members: async () => Promise.reject(new Error('down')) }).members?.('', 1),

@@ -16,35 +16,40 @@ export function guardedAdmin(admin: TargetAdmin, code: UserCode): TargetAdmin {
     code.within(timeoutNs / MILLISECOND + GRACE_MS, act);
   const guarded: Required<TargetAdmin> = {
     members: (url, timeoutNs) =>
-      within(timeoutNs, () => admin.members?.(url, timeoutNs)).then(membersOf, () => undefined),
+      within(timeoutNs, () => admin.members?.(url, timeoutNs)).then(toMembers, () => undefined),
     changeMembers: (url, voters, timeoutNs) =>
-      outcome(() => within(timeoutNs, () => admin.changeMembers?.(url, [...voters], timeoutNs))),
+      toAdminOutcome(() =>
+        within(timeoutNs, () => admin.changeMembers?.(url, [...voters], timeoutNs)),
+      ),
     transferLeadership: (url, to, timeoutNs) =>
-      outcome(() => within(timeoutNs, () => admin.transferLeadership?.(url, to, timeoutNs))),
+      toAdminOutcome(() => within(timeoutNs, () => admin.transferLeadership?.(url, to, timeoutNs))),
   };
   const entries = Object.entries(guarded);
   return Object.fromEntries(entries.filter(([name]) => Reflect.get(admin, name) !== undefined));
 }
 
-async function outcome(ask: () => Promise<unknown>): Promise<AdminOutcome> {
-  let told: unknown;
+async function toAdminOutcome(request: () => Promise<unknown>): Promise<AdminOutcome> {
+  let returned: unknown;
   try {
-    told = await ask();
+    returned = await request();
   } catch (error) {
     const isUnsent = error instanceof Error && error.name === NeverSentError.name;
     return { type: isUnsent ? 'refused' : 'unknown', error: errorText(error) };
   }
-  const { type, error } = isRecord(told) ? told : {};
+  const { type, error } = isRecord(returned) ? returned : {};
   if (type === 'done') return { type };
   if ((type === 'refused' || type === 'unknown') && typeof error === 'string') {
     return { type, error };
   }
-  return { type: 'unknown', error: `the target's admin function returned ${oneLine(shown(told))}` };
+  return {
+    type: 'unknown',
+    error: `the target's admin function returned ${oneLine(shown(returned))}`,
+  };
 }
 
 /** Returns undefined for an invalid result. `outgoing` and `learners` are optional. */
-function membersOf(told: unknown): Members | undefined {
-  if (!isRecord(told)) return undefined;
-  const { voters, outgoing = [], learners = [] } = told;
+function toMembers(returned: unknown): Members | undefined {
+  if (!isRecord(returned)) return undefined;
+  const { voters, outgoing = [], learners = [] } = returned;
   return parseMembers({ voters, outgoing, learners });
 }

@@ -11,14 +11,14 @@ const READ: Invocation = { f: 'read', key: 'k', value: null };
 const WRITE: Invocation = { f: 'write', key: 'k', value: 5 };
 const CAS: Invocation = { f: 'cas', key: 'k', value: [5, 6] };
 
-function targetWith(parts: Partial<TargetDefinition>) {
+function targetWith(overrides: Partial<TargetDefinition>) {
   const code = new UserCode('./my-target.ts');
   const definition: TargetDefinition = {
     functions: ['read', 'write', 'cas'],
     promises: () => ({ consistency: 'linearizable' }),
     probe: async () => ({}),
     connect: () => ({ invoke: async () => ({ type: 'ok', value: null }) }),
-    ...parts,
+    ...overrides,
   };
   return { code, target: guardedTarget(definition, { code, name: 'mine' }) };
 }
@@ -32,33 +32,36 @@ function clientWith(invoke: (invocation: Invocation) => unknown, close?: () => P
   });
 }
 
-const answering =
-  (answer: unknown) =>
+const invokeWithResult =
+  (response: unknown) =>
   async (invocation: Invocation): Promise<Completion> =>
-    clientWith(async () => answer).invoke(invocation, SECOND);
+    clientWith(async () => response).invoke(invocation, SECOND);
 
 test('valid results of a custom client pass through, and writes may omit their value', async () => {
-  expect(await answering({ type: 'ok', value: null })(READ)).toEqual({ type: 'ok', value: null });
-  expect(await answering({ type: 'ok' })(WRITE)).toEqual({ type: 'ok', value: 5 });
-  expect(await answering({ type: 'ok', value: 5, term: 3 })(WRITE)).toEqual({
+  expect(await invokeWithResult({ type: 'ok', value: null })(READ)).toEqual({
+    type: 'ok',
+    value: null,
+  });
+  expect(await invokeWithResult({ type: 'ok' })(WRITE)).toEqual({ type: 'ok', value: 5 });
+  expect(await invokeWithResult({ type: 'ok', value: 5, term: 3 })(WRITE)).toEqual({
     type: 'ok',
     value: 5,
     term: 3,
   });
-  expect(await answering({ type: 'ok', applied: true })(CAS)).toEqual({
+  expect(await invokeWithResult({ type: 'ok', applied: true })(CAS)).toEqual({
     type: 'ok',
     value: [5, 6],
   });
-  expect(await answering({ type: 'ok', applied: false, servedBy: 'a' })(CAS)).toEqual({
+  expect(await invokeWithResult({ type: 'ok', applied: false, servedBy: 'a' })(CAS)).toEqual({
     type: 'ok',
     value: [5, 6],
     applied: false,
     servedBy: 'a',
   });
   const add: Invocation = { f: 'add', key: 'k', value: 3 };
-  expect(await answering({ type: 'ok' })(add)).toEqual({ type: 'ok', value: 3 });
+  expect(await invokeWithResult({ type: 'ok' })(add)).toEqual({ type: 'ok', value: 3 });
   for (const type of ['fail', 'info'] as const) {
-    expect(await answering({ type, error: 'why' })(WRITE)).toEqual({ type, error: 'why' });
+    expect(await invokeWithResult({ type, error: 'why' })(WRITE)).toEqual({ type, error: 'why' });
   }
 });
 
@@ -74,8 +77,8 @@ test.each<[unknown, Invocation, RegExp]>([
   [{ type: 'ok' }, CAS, /applied/],
 ])(
   'the result %o of the operation %o is rejected with GONG-E145',
-  async (answer, invocation, what) => {
-    await expect(answering(answer)(invocation)).rejects.toMatchObject({
+  async (response, invocation, what) => {
+    await expect(invokeWithResult(response)(invocation)).rejects.toMatchObject({
       name: 'UserError',
       kind: 'usage',
       code: 'GONG-E145',
@@ -156,8 +159,11 @@ test('a client that ignores its deadline completes as info, is closed and is rec
 });
 
 test('a client that always responds immediately does not starve the event loop', async () => {
-  for (const answer of [async () => ({ type: 'ok', value: null }), () => Promise.reject(Error())]) {
-    const client = clientWith(answer);
+  for (const response of [
+    async () => ({ type: 'ok', value: null }),
+    () => Promise.reject(Error()),
+  ]) {
+    const client = clientWith(response);
     const turns: number[] = [];
     const others = setInterval(() => turns.push(performance.now()), 0);
     // End the test even if the event loop is starved.
@@ -220,14 +226,14 @@ test('a probe that throws, hangs or returns an invalid status is reported as a p
 test('an uncaught error in a target file is reported by the next probe and the next operation', async () => {
   const { code, target } = targetWith({});
   code.noteEscaped(new Error('ECONNRESET'));
-  const told = { code: 'GONG-E146', message: expect.stringContaining('ECONNRESET') };
-  await expect(target.probe('x:', SECOND)).rejects.toMatchObject(told);
+  const expectedError = { code: 'GONG-E146', message: expect.stringContaining('ECONNRESET') };
+  await expect(target.probe('x:', SECOND)).rejects.toMatchObject(expectedError);
   const client = target.connect('x:', {
     readMode: 'default',
     model: 'cas-register',
     inSessions: false,
   });
-  await expect(client.invoke(READ, SECOND)).rejects.toMatchObject(told);
+  await expect(client.invoke(READ, SECOND)).rejects.toMatchObject(expectedError);
 });
 
 test.each<[string, () => unknown, string]>([
@@ -306,7 +312,7 @@ test('transaction keys are prefixed for the store but not in the history', async
 
 test('a transaction whose condition did not hold is recorded as not applied', async () => {
   const conditional: Invocation = { f: 'txn', key: 'k', value: [['if', 'a', 1]] };
-  expect(await answering({ type: 'ok', applied: false })(conditional)).toMatchObject({
+  expect(await invokeWithResult({ type: 'ok', applied: false })(conditional)).toMatchObject({
     applied: false,
   });
 });
@@ -314,7 +320,7 @@ test('a transaction whose condition did not hold is recorded as not applied', as
 test.each(['acquire', 'renew', 'release'])(
   'a declined %s is recorded as not applied',
   async (f) => {
-    const refusing = answering({ type: 'ok', value: null, applied: false });
+    const refusing = invokeWithResult({ type: 'ok', value: null, applied: false });
     expect(await refusing({ f, key: 'k', value: null })).toMatchObject({ applied: false });
   },
 );

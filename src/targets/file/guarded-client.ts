@@ -17,9 +17,9 @@ const GRACE_MS = 500;
 const CLOSE_LIMIT_MS = 1_000;
 
 /** Operations whose result value must equal the invoked value. */
-const SETTING = ['write', 'put', 'delete', 'cas'];
+const WRITE_FUNCTIONS = ['write', 'put', 'delete', 'cas'];
 /** Lock operations, which a store may decline with `applied: false`. */
-const REFUSABLE: readonly string[] = ['acquire', 'renew', 'release'];
+const LOCK_FUNCTIONS: readonly string[] = ['acquire', 'renew', 'release'];
 
 /** Wraps a target file's client and enforces the contract that the harness relies on. */
 export class GuardedClient implements Client {
@@ -58,10 +58,10 @@ export class GuardedClient implements Client {
     if (client === undefined || leftMs <= 0)
       return { type: 'fail', error: 'timed out while connecting' };
     const hasTurned = eventLoopTurn();
-    let answer: unknown;
+    let response: unknown;
     this.#written.note(invocation.value);
     try {
-      answer = await this.#code.within(leftMs + GRACE_MS, () =>
+      response = await this.#code.within(leftMs + GRACE_MS, () =>
         client.invoke(invocation, leftMs * MILLISECOND),
       );
     } catch (error) {
@@ -78,7 +78,7 @@ export class GuardedClient implements Client {
       // Yield to the event loop, or a client that never waits would starve all others.
       if (!hasTurned()) await immediate();
     }
-    return this.#completion(invocation, answer);
+    return this.#completion(invocation, response);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -98,7 +98,7 @@ export class GuardedClient implements Client {
     try {
       opening = this.#code.run(this.#connect);
     } catch (error) {
-      throw this.#badConnect(`threw: ${errorText(error)}`, error);
+      throw this.#invalidConnectError(`threw: ${errorText(error)}`, error);
     }
     let client: unknown;
     try {
@@ -108,33 +108,34 @@ export class GuardedClient implements Client {
       if (error instanceof Overdue) closeLater(this.#code, opening);
       return { type: 'fail', error: `connection failed: ${errorText(error)}` };
     }
-    if (!isClient(client)) throw this.#badConnect('returned a value without an invoke function');
+    if (!isClient(client))
+      throw this.#invalidConnectError('returned a value without an invoke function');
     this.#client = client;
     return undefined;
   }
 
-  #completion(invocation: Invocation, answer: unknown): Completion {
-    const bad = (why: string): UserError => this.#badAnswer(invocation, why, answer);
-    if (!isRecord(answer)) throw bad('must be an object with a type');
-    const served = parseServed(answer);
-    const { type, error } = answer;
+  #completion(invocation: Invocation, response: unknown): Completion {
+    const bad = (why: string): UserError => this.#invalidResultError(invocation, why, response);
+    if (!isRecord(response)) throw bad('must be an object with a type');
+    const served = parseServed(response);
+    const { type, error } = response;
     if (type === 'fail' || type === 'info') {
       return { type, error: errorText(error), ...served };
     }
     if (type !== 'ok') throw bad("must have the type 'ok', 'fail' or 'info'");
-    const value = this.#value(invocation, answer, bad);
+    const value = this.#value(invocation, response, bad);
     // The transaction's condition did not hold.
-    if (invocation.f === 'txn' && answer['applied'] === false) {
+    if (invocation.f === 'txn' && response['applied'] === false) {
       return hasKeysInParts(invocation)
         ? { type: 'fail', error: 'not applied', ...served }
         : { type, value, applied: false, ...served };
     }
-    const unfit = hasKeysInParts(invocation)
-      ? whyNoTransaction(this.#model, invocation.value, answer['value'])
+    const problem = hasKeysInParts(invocation)
+      ? findTransactionProblem(this.#model, invocation.value, response['value'])
       : undefined;
-    if (unfit !== undefined) throw bad(unfit);
-    const { applied } = answer;
-    if (applied === false && REFUSABLE.includes(invocation.f))
+    if (problem !== undefined) throw bad(problem);
+    const { applied } = response;
+    if (applied === false && LOCK_FUNCTIONS.includes(invocation.f))
       return { type, value, applied, ...served };
     if (invocation.f !== 'cas') return { type, value, ...served };
     if (typeof applied !== 'boolean') throw bad('must include applied: true or applied: false');
@@ -142,25 +143,25 @@ export class GuardedClient implements Client {
   }
 
   #value(
-    { f, value: asked }: Invocation,
-    answer: Record<string, unknown>,
+    { f, value: invoked }: Invocation,
+    response: Record<string, unknown>,
     bad: (why: string) => UserError,
   ): Json {
-    if (SETTING.includes(f)) {
-      if (answer['value'] === undefined || sameJson(answer['value'], asked)) return asked;
+    if (WRITE_FUNCTIONS.includes(f)) {
+      if (response['value'] === undefined || sameJson(response['value'], invoked)) return invoked;
       throw bad(`must have the value passed to ${f}, or no value`);
     }
-    if (answer['value'] === undefined && asked !== null) return asked;
-    const value = readValue(answer['value']);
+    if (response['value'] === undefined && invoked !== null) return invoked;
+    const value = readValue(response['value']);
     if (value === undefined) throw bad('must have a JSON value; use null for an absent key');
-    const stranger = this.#written.stranger(value);
-    if (stranger !== undefined) {
-      throw bad(`has a ${stranger} value, but no ${stranger} was ever written`);
+    const unexpectedType = this.#written.stranger(value);
+    if (unexpectedType !== undefined) {
+      throw bad(`has a ${unexpectedType} value, but no ${unexpectedType} was ever written`);
     }
     return value;
   }
 
-  #badConnect(why: string, cause?: unknown): UserError {
+  #invalidConnectError(why: string, cause?: unknown): UserError {
     return new UserError({
       kind: 'usage',
       code: 'GONG-E144',
@@ -171,14 +172,14 @@ export class GuardedClient implements Client {
     });
   }
 
-  #badAnswer({ f, key, value }: Invocation, why: string, answer: unknown): UserError {
+  #invalidResultError({ f, key, value }: Invocation, why: string, response: unknown): UserError {
     const of = key === undefined ? '' : ` of ${key}`;
-    const asked = value === null ? '' : ` ${JSON.stringify(value)}`;
+    const invoked = value === null ? '' : ` ${JSON.stringify(value)}`;
     return new UserError({
       kind: 'usage',
       code: 'GONG-E145',
-      what: `${this.#code.file}: the result of ${f}${asked}${of} ${why}`,
-      why: `invoke returned ${oneLine(shown(answer))}`,
+      what: `${this.#code.file}: the result of ${f}${invoked}${of} ${why}`,
+      why: `invoke returned ${oneLine(shown(response))}`,
       fix: 'convert the store\'s response in invoke; return { type: "info", error } for an unexpected one',
     });
   }
@@ -226,18 +227,28 @@ function closeLater(code: UserCode, opening: unknown): void {
  *
  * @returns the problem, as the end of an error message, or undefined if the result is valid
  */
-function whyNoTransaction(model: string, asked: Json, answered: unknown): string | undefined {
-  if (!Array.isArray(asked)) return undefined;
-  if (!Array.isArray(answered) || answered.length !== asked.length) {
+function findTransactionProblem(
+  model: string,
+  invoked: Json,
+  returned: unknown,
+): string | undefined {
+  if (!Array.isArray(invoked)) return undefined;
+  if (!Array.isArray(returned) || returned.length !== invoked.length) {
     return 'must contain all micro-operations of the transaction, with the reads filled in';
   }
-  for (const [i, [word, key, written]] of (asked as readonly (readonly Json[])[]).entries()) {
-    const part: readonly unknown[] = Array.isArray(answered[i]) ? answered[i] : [];
-    const [itsWord, itsKey, value] = part;
-    if (itsWord !== word || itsKey !== key || (word !== 'r' && value !== written)) {
+  for (const [i, [operation, key, written]] of (
+    invoked as readonly (readonly Json[])[]
+  ).entries()) {
+    const microOp: readonly unknown[] = Array.isArray(returned[i]) ? returned[i] : [];
+    const [returnedOperation, returnedKey, value] = microOp;
+    if (
+      returnedOperation !== operation ||
+      returnedKey !== key ||
+      (operation !== 'r' && value !== written)
+    ) {
       return `changes micro-operation ${i + 1}; only reads may be filled in`;
     }
-    if (word !== 'r') continue;
+    if (operation !== 'r') continue;
     if (model === 'list-append') {
       if (Array.isArray(value) && value.every(Number.isInteger)) continue;
       return `must read a list of integers in micro-operation ${i + 1}; use [] for an absent key`;

@@ -32,34 +32,34 @@ export const DEFAULT_READ_MODE = 'default';
 /** Wraps a target file's definition and enforces the contract that the harness relies on. */
 export function guardedTarget(
   definition: TargetDefinition,
-  parts: { readonly code: UserCode; readonly name: string },
+  setup: { readonly code: UserCode; readonly name: string },
 ): Target {
-  const { code } = parts;
+  const { code } = setup;
   const written = new WrittenTypes();
   const hasLeader = definition.hasLeader ?? false;
-  const places = { here: process.cwd(), folder: path.dirname(path.resolve(code.file)) };
+  const searchDirs = { here: process.cwd(), folder: path.dirname(path.resolve(code.file)) };
   const missing = new Set<string>();
   const { roles, answersAlone = false } = definition;
   /** The role of each launched node, by URL. */
-  const roleAt = new Map<string, string | undefined>();
+  const roleByUrl = new Map<string, string | undefined>();
   const withRoles = (request: LaunchRequest): LaunchRequest => {
     if (roles === undefined) return request;
     const names = roleNames(roles, request);
-    roleAt.set(`http://${request.host}:${request.clientPort}`, names[request.node]);
+    roleByUrl.set(`http://${request.host}:${request.clientPort}`, names[request.node]);
     return { ...request, roles: names };
   };
   return {
-    name: definition.name ?? parts.name,
+    name: definition.name ?? setup.name,
     readModes: [...(definition.readModes ?? [DEFAULT_READ_MODE])],
     functions: [...definition.functions],
     hasLeader,
     roles,
     answersAlone,
-    promises: (context) => promisesOf(definition, code, context),
+    promises: (context) => callPromises(definition, code, context),
     resolveSettings: (settings) => resolveSettings(definition, code, settings),
     ...(definition.launch !== undefined && {
       launch(request: LaunchRequest) {
-        const found = findPaths(launch(definition, code, withRoles(request)), places);
+        const found = findPaths(launch(definition, code, withRoles(request)), searchDirs);
         for (const one of found.missing) missing.add(one);
         return found.spec;
       },
@@ -68,10 +68,10 @@ export function guardedTarget(
       fatalPatterns: [...(definition.fatalPatterns ?? [])],
     }),
     ...(definition.electionTimeoutNsMax !== undefined && {
-      electionTimeoutNsMax: (settings: Settings) => timeoutOf(definition, code, settings),
+      electionTimeoutNsMax: (settings: Settings) => callElectionTimeout(definition, code, settings),
     }),
     probe: (url, timeoutNs) =>
-      probe({ definition, code, hasLeader, role: roleAt.get(url) }, url, timeoutNs),
+      probe({ definition, code, hasLeader, role: roleByUrl.get(url) }, url, timeoutNs),
     connect: (url: string, options: ConnectOptions): Client =>
       new GuardedClient(code, () => definition.connect(url, options), written, options.model),
     ...(definition.admin === undefined ? {} : { admin: guardedAdmin(definition.admin, code) }),
@@ -79,15 +79,15 @@ export function guardedTarget(
 }
 
 /** Calls a synchronous function of the target file. @throws UserError (`usage`, GONG-E144) */
-function call<T>(code: UserCode, member: string, act: () => T): T {
+function callUserFunction<T>(code: UserCode, member: string, act: () => T): T {
   try {
     return code.run(act);
   } catch (error) {
-    throw misbehaved(code, `${member} threw: ${errorText(error)}`, error);
+    throw invalidFunctionError(code, `${member} threw: ${errorText(error)}`, error);
   }
 }
 
-function misbehaved(code: UserCode, what: string, cause?: unknown): UserError {
+function invalidFunctionError(code: UserCode, what: string, cause?: unknown): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E144',
@@ -98,20 +98,21 @@ function misbehaved(code: UserCode, what: string, cause?: unknown): UserError {
   });
 }
 
-function promisesOf(
+function callPromises(
   definition: TargetDefinition,
   code: UserCode,
   context: PromiseContext,
 ): ConsistencyPromise {
-  const promise = asPromise(call(code, 'promises', () => definition.promises(context)));
+  const promise = asPromise(callUserFunction(code, 'promises', () => definition.promises(context)));
   if (promise === undefined) {
-    throw misbehaved(
+    throw invalidFunctionError(
       code,
       "promises returned neither { consistency: 'linearizable' } nor { consistency: 'weaker', note }",
     );
   }
   const problem = findWeaknessProblem(promise);
-  if (problem !== undefined) throw misbehaved(code, `in the result of promises, ${problem}`);
+  if (problem !== undefined)
+    throw invalidFunctionError(code, `in the result of promises, ${problem}`);
   return promise;
 }
 
@@ -146,37 +147,46 @@ function resolveSettings(
     });
   }
   if (isTexts(resolved)) return resolved;
-  throw misbehaved(code, 'resolveSettings must return an object of strings');
+  throw invalidFunctionError(code, 'resolveSettings must return an object of strings');
 }
 
 function launch(definition: TargetDefinition, code: UserCode, request: LaunchRequest): LaunchSpec {
-  const spec: unknown = call(code, 'launch', () => definition.launch?.(request));
-  if (!isRecord(spec)) throw misbehaved(code, 'launch must return an object with a command');
+  const spec: unknown = callUserFunction(code, 'launch', () => definition.launch?.(request));
+  if (!isRecord(spec))
+    throw invalidFunctionError(code, 'launch must return an object with a command');
   const { command, args = [], env = {}, cwd } = spec;
   if (typeof command !== 'string' || command === '') {
-    throw misbehaved(code, 'launch returned no command');
+    throw invalidFunctionError(code, 'launch returned no command');
   }
   if (!Array.isArray(args) || !args.every((one) => typeof one === 'string')) {
-    throw misbehaved(code, 'launch must return args as an array of strings');
+    throw invalidFunctionError(code, 'launch must return args as an array of strings');
   }
-  if (!isTexts(env)) throw misbehaved(code, 'launch must return env as an object of strings');
+  if (!isTexts(env))
+    throw invalidFunctionError(code, 'launch must return env as an object of strings');
   if (cwd !== undefined && typeof cwd !== 'string') {
-    throw misbehaved(code, 'launch must return cwd as a string');
+    throw invalidFunctionError(code, 'launch must return cwd as a string');
   }
   return { command, args, env, ...(cwd === undefined ? {} : { cwd }) };
 }
 
-function timeoutOf(definition: TargetDefinition, code: UserCode, settings: Settings): number {
-  const ns: unknown = call(code, 'electionTimeoutNsMax', () =>
+function callElectionTimeout(
+  definition: TargetDefinition,
+  code: UserCode,
+  settings: Settings,
+): number {
+  const ns: unknown = callUserFunction(code, 'electionTimeoutNsMax', () =>
     definition.electionTimeoutNsMax?.(settings),
   );
   if (typeof ns === 'number' && Number.isFinite(ns) && ns > 0) return ns;
-  throw misbehaved(code, 'electionTimeoutNsMax must return a positive number of nanoseconds');
+  throw invalidFunctionError(
+    code,
+    'electionTimeoutNsMax must return a positive number of nanoseconds',
+  );
 }
 
 /** @throws UserError (`usage`, GONG-E146) only after an uncaught error in the target file */
 async function probe(
-  parts: {
+  setup: {
     readonly definition: TargetDefinition;
     readonly code: UserCode;
     readonly hasLeader: boolean;
@@ -185,7 +195,7 @@ async function probe(
   url: string,
   timeoutNs: number,
 ): Promise<NodeStatus | ProbeFailure | undefined> {
-  const { definition, code, hasLeader, role } = parts;
+  const { definition, code, hasLeader, role } = setup;
   code.throwEscaped();
   let status: unknown;
   try {
@@ -198,7 +208,7 @@ async function probe(
   }
   if (status === undefined) return undefined;
   if (!isRecord(status)) return { failure: 'the probe returned neither an object nor undefined' };
-  const read = statusOf(status);
+  const read = parseStatus(status);
   const isOutsideElections =
     role !== undefined && read.role === undefined && read.term === undefined;
   if (hasLeader && !isOutsideElections && (read.role === undefined || read.term === undefined)) {
@@ -214,7 +224,7 @@ async function probe(
 const ROLES = ['leader', 'follower', 'candidate', 'pre-candidate'] as const;
 
 /** Treats fields of the wrong type as absent. */
-function statusOf(status: Record<string, unknown>): NodeStatus {
+function parseStatus(status: Record<string, unknown>): NodeStatus {
   const text = (name: string): string | undefined => {
     const value = status[name];
     return typeof value === 'string' ? value : undefined;

@@ -23,13 +23,13 @@ export interface FoundPaths {
  *
  * @throws UserError (`infrastructure`, GONG-E035) when the command or `cwd` is not found
  */
-export function findPaths(spec: LaunchSpec, places: Places): FoundPaths {
-  const { here, folder } = places;
-  const cwd = spec.cwd === undefined ? here : required('cwd', spec.cwd, places);
+export function findPaths(spec: LaunchSpec, searchDirs: Places): FoundPaths {
+  const { here, folder } = searchDirs;
+  const cwd = spec.cwd === undefined ? here : requireExistingPath('cwd', spec.cwd, searchDirs);
   const missing: string[] = [];
   const args = spec.args.map((text) => {
     if (!isRelativePath(text) || existsSync(path.resolve(cwd, text))) return text;
-    const found = firstOf(places, text);
+    const found = findExistingPath(searchDirs, text);
     if (found === undefined && /^\.\.?[/\\]/.test(text)) {
       missing.push(`${text} exists neither in ${cwd} nor in ${folder}`);
     }
@@ -37,12 +37,12 @@ export function findPaths(spec: LaunchSpec, places: Places): FoundPaths {
   });
   // A bare command name is looked up in PATH.
   const isPath = /[/\\]/.test(spec.command) && !path.isAbsolute(spec.command);
-  const command = isPath ? required('command', spec.command, places) : spec.command;
+  const command = isPath ? requireExistingPath('command', spec.command, searchDirs) : spec.command;
   return { spec: { ...spec, command, args, ...(spec.cwd === undefined ? {} : { cwd }) }, missing };
 }
 
-function required(what: string, text: string, places: Places): string {
-  const found = firstOf(places, text);
+function requireExistingPath(what: string, text: string, searchDirs: Places): string {
+  const found = findExistingPath(searchDirs, text);
   if (found !== undefined) return found;
   throw new UserError({
     kind: 'infrastructure',
@@ -50,8 +50,8 @@ function required(what: string, text: string, places: Places): string {
     what: `cannot start the nodes: ${text} does not exist`,
     why: path.isAbsolute(text)
       ? `the target's launch function returned this path as ${what}`
-      : `the ${what} from the target's launch function exists neither in ${places.here} nor in ` +
-        `${places.folder}`,
+      : `the ${what} from the target's launch function exists neither in ${searchDirs.here} nor in ` +
+        `${searchDirs.folder}`,
     fix: `correct ${what} in the target file`,
   });
 }
@@ -61,6 +61,6 @@ function isRelativePath(text: string): boolean {
   return /^[^-].*[./\\]|^\.\.?[/\\]/.test(text) && !path.isAbsolute(text);
 }
 
-function firstOf({ here, folder }: Places, text: string): string | undefined {
-  return [here, folder].map((place) => path.resolve(place, text)).find(existsSync);
+function findExistingPath({ here, folder }: Places, text: string): string | undefined {
+  return [here, folder].map((directory) => path.resolve(directory, text)).find(existsSync);
 }

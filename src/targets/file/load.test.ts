@@ -31,9 +31,9 @@ const literal = (change: Readonly<Record<string, string>> = {}): string =>
     .join(', ');
 
 test('isTargetFile distinguishes file paths from target names', () => {
-  for (const word of ['./x', '/a/b.ts', 'x.ts', 'x.mjs', 'a/b'])
-    expect(isTargetFile(word)).toBe(true);
-  for (const word of ['raft', 'etcd', 'my-store']) expect(isTargetFile(word)).toBe(false);
+  for (const specifier of ['./x', '/a/b.ts', 'x.ts', 'x.mjs', 'a/b'])
+    expect(isTargetFile(specifier)).toBe(true);
+  for (const specifier of ['raft', 'etcd', 'my-store']) expect(isTargetFile(specifier)).toBe(false);
 });
 
 test('a target loads from the named or default export, with defaults for omitted members', async () => {
@@ -132,8 +132,8 @@ test("a target's launch and probe functions receive the node roles", async () =>
   });
   const { target } = await load(`export const target = { ${members} };`);
   const [n1, n2] = [nodeId('n1'), nodeId('n2')];
-  const place = { clusterId: 'c', dataDir: '/d', host: '127.0.0.1', clientPort: 1, peerPort: 2 };
-  const request = { ...place, node: n2, peers: [], initial: [n1, n2], settings: {} };
+  const address = { clusterId: 'c', dataDir: '/d', host: '127.0.0.1', clientPort: 1, peerPort: 2 };
+  const request = { ...address, node: n2, peers: [], initial: [n1, n2], settings: {} };
   expect(target.launch?.(request).env).toEqual({ n1: 'pd', n2: 'kv' });
   expect(await target.probe('http://127.0.0.1:1', 60e9)).toEqual({ id: 'kv' });
   expect(() => target.launch?.({ ...request, initial: [n2] })).toThrow('roles');
@@ -165,7 +165,7 @@ test.each(['', '// To be written.\n'])(
 
 test('an exception or invalid result from a target function causes an error that names it', async () => {
   const context = { readMode: 'default', settings: {} };
-  const strange = await load(
+  const invalid = await load(
     `${AS_DEFAULT} { ${literal({
       promises: `() => ({ consistency: 'eventual' })`,
       launch: `() => ({ command: 'x', args: [1] })`,
@@ -173,8 +173,8 @@ test('an exception or invalid result from a target function causes an error that
       electionTimeoutNsMax: `() => -1`,
     })} };`,
   );
-  const { target } = strange;
-  const told = (code: string, text: string) =>
+  const { target } = invalid;
+  const usageError = (code: string, text: string) =>
     expect.objectContaining({ code, kind: 'usage', message: expect.stringContaining(text) });
   const request = {
     node: nodeId('n1'),
@@ -187,12 +187,16 @@ test('an exception or invalid result from a target function causes an error that
     initial: [],
     settings: {},
   };
-  expect(() => target.promises(context)).toThrow(told('GONG-E144', 'promises returned'));
-  expect(() => target.launch?.(request)).toThrow(told('GONG-E144', 'args'));
-  expect(() => target.resolveSettings({ x: '1' })).toThrow(told('GONG-E148', 'x is no setting'));
+  expect(() => target.promises(context)).toThrow(usageError('GONG-E144', 'promises returned'));
+  expect(() => target.launch?.(request)).toThrow(usageError('GONG-E144', 'args'));
+  expect(() => target.resolveSettings({ x: '1' })).toThrow(
+    usageError('GONG-E148', 'x is no setting'),
+  );
   expect(() => target.electionTimeoutNsMax?.({})).toThrow(
-    told('GONG-E144', 'electionTimeoutNsMax'),
+    usageError('GONG-E144', 'electionTimeoutNsMax'),
   );
   const plain = await load(`${AS_DEFAULT} { ${literal()} };`);
-  expect(() => plain.target.resolveSettings({ x: '1' })).toThrow(told('GONG-E148', 'no settings'));
+  expect(() => plain.target.resolveSettings({ x: '1' })).toThrow(
+    usageError('GONG-E148', 'no settings'),
+  );
 });

@@ -13,11 +13,11 @@ const LOAD_LIMIT_MS = 10_000;
 const KIT_URL = new URL('../kit.ts', import.meta.url).href;
 
 /** Resolves `gong/target` to this installation of Gong, wherever the target file is. */
-const PROVIDED: ReadonlyMap<string, string> = new Map([['gong/target', KIT_URL]]);
+const PROVIDED_MODULES: ReadonlyMap<string, string> = new Map([['gong/target', KIT_URL]]);
 
 /** Returns whether a `--target` value is a file path instead of a built-in target's name. */
-export function isTargetFile(word: string): boolean {
-  return isModulePath(word);
+export function isTargetFile(specifier: string): boolean {
+  return isModulePath(specifier);
 }
 
 export interface LoadedTarget {
@@ -32,40 +32,40 @@ export interface LoadedTarget {
  * @throws UserError (`usage`): GONG-E141 load failure, GONG-E142 no target exported, GONG-E143
  *   invalid member, GONG-E146 uncaught error
  */
-export async function loadTargetFile(word: string): Promise<LoadedTarget> {
-  const file = path.resolve(word);
+export async function loadTargetFile(specifier: string): Promise<LoadedTarget> {
+  const file = path.resolve(specifier);
   const found = statSync(file, { throwIfNoEntry: false });
   if (found?.isFile() !== true) {
     const why =
       found === undefined
         ? 'the file does not exist (relative to the working directory)'
         : 'the path is not a file';
-    throw notLoaded(word, why, 'pass a file that exports a target');
+    throw loadError(specifier, why, 'pass a file that exports a target');
   }
-  const code = new UserCode(word);
+  const code = new UserCode(specifier);
   let loaded: LoadedModule;
   try {
-    loaded = await code.within(LOAD_LIMIT_MS, async () => loadModule(file, PROVIDED));
+    loaded = await code.within(LOAD_LIMIT_MS, async () => loadModule(file, PROVIDED_MODULES));
   } catch (error) {
     const why =
       error instanceof Overdue
         ? `loading did not finish within ${LOAD_LIMIT_MS / 1000} s; the module is waiting for something`
-        : whereOf(error, file);
-    throw notLoaded(word, why, 'correct the file or its imports', error);
+        : formatWithLine(error, file);
+    throw loadError(specifier, why, 'correct the file or its imports', error);
   }
   code.throwEscaped();
-  const exported = 'target' in loaded ? loaded['target'] : defaultOf(loaded);
-  if (exported === undefined) throw noTarget(word, Object.keys(loaded));
-  const definition = asDefinition(word, exported);
+  const exported = 'target' in loaded ? loaded['target'] : defaultExport(loaded);
+  if (exported === undefined) throw noTargetError(specifier, Object.keys(loaded));
+  const definition = asDefinition(specifier, exported);
   const name = path.basename(file).replace(/\.[a-z]+$/i, '');
   return { target: guardedTarget(definition, { code, name }), code };
 }
 
-function notLoaded(word: string, why: string, fix: string, cause?: unknown): UserError {
+function loadError(specifier: string, why: string, fix: string, cause?: unknown): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E141',
-    what: `cannot load the target ${word}`,
+    what: `cannot load the target ${specifier}`,
     why,
     fix,
     cause,
@@ -73,7 +73,7 @@ function notLoaded(word: string, why: string, fix: string, cause?: unknown): Use
 }
 
 /** Formats an error with its line number in the file, if the stack trace has one. */
-function whereOf(error: unknown, file: string): string {
+function formatWithLine(error: unknown, file: string): string {
   const text = errorText(error);
   const stack = error instanceof Error ? (error.stack ?? '') : '';
   const line = new RegExp(`${RegExp.escape(file)}:(\\d+)`).exec(stack)?.[1];
@@ -81,22 +81,25 @@ function whereOf(error: unknown, file: string): string {
 }
 
 /** Node may load a file without exports as CommonJS, whose default export is an empty object. */
-function defaultOf(loaded: Readonly<Record<string, unknown>>): unknown {
+function defaultExport(loaded: Readonly<Record<string, unknown>>): unknown {
   const { default: exported } = loaded;
   const isNothing = 'module.exports' in loaded && isRecord(exported);
   return isNothing && Object.keys(exported).length === 0 ? undefined : exported;
 }
 
-function noTarget(word: string, names: readonly string[]): UserError {
+function noTargetError(specifier: string, names: readonly string[]): UserError {
   // Node adds these two exports to a CommonJS module.
-  const said = names.includes('module.exports')
+  const exportNames = names.includes('module.exports')
     ? names.filter((name) => name !== 'module.exports' && name !== 'default')
     : names;
   return new UserError({
     kind: 'usage',
     code: 'GONG-E142',
-    what: `${word} exports no target`,
-    why: said.length === 0 ? 'the file has no exports' : `the file exports ${said.join(', ')}`,
+    what: `${specifier} exports no target`,
+    why:
+      exportNames.length === 0
+        ? 'the file has no exports'
+        : `the file exports ${exportNames.join(', ')}`,
     fix: 'add the export: export const target = { … }; see docs/own-store.md',
   });
 }

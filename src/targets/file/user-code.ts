@@ -8,7 +8,7 @@ export class Overdue extends Error {
 }
 
 /** Identifies the target file whose code is running, including its timers and callbacks. */
-const here = new AsyncLocalStorage<UserCode>();
+const currentUserCode = new AsyncLocalStorage<UserCode>();
 
 /**
  * An error boundary around a target file's code. That code may throw, hang, leave errors uncaught
@@ -17,7 +17,7 @@ const here = new AsyncLocalStorage<UserCode>();
 export class UserCode {
   readonly #file: string;
   /** The first uncaught error, which is rethrown by the next probe or operation. */
-  #escaped: UserError | undefined;
+  #uncaughtError: UserError | undefined;
 
   /** @param file - the path as the user passed it */
   constructor(file: string) {
@@ -29,16 +29,16 @@ export class UserCode {
   }
 
   get escaped(): UserError | undefined {
-    return this.#escaped;
+    return this.#uncaughtError;
   }
 
   /** Throws the recorded uncaught error, if there is one. */
   throwEscaped(): void {
-    if (this.#escaped !== undefined) throw this.#escaped;
+    if (this.#uncaughtError !== undefined) throw this.#uncaughtError;
   }
 
   run<T>(act: () => T): T {
-    return here.run(this, act);
+    return currentUserCode.run(this, act);
   }
 
   /**
@@ -62,7 +62,7 @@ export class UserCode {
 
   /** Records an uncaught error. */
   noteEscaped(error: unknown): void {
-    this.#escaped ??= new UserError({
+    this.#uncaughtError ??= new UserError({
       kind: 'usage',
       code: 'GONG-E146',
       what: `uncaught error in ${this.#file}: ${errorText(error)}`,
@@ -75,14 +75,14 @@ export class UserCode {
 
 /** Records an uncaught error if a target file's code caused it, and returns whether it did. */
 export function isFromUserCode(error: unknown): boolean {
-  const code = here.getStore();
+  const code = currentUserCode.getStore();
   code?.noteEscaped(error);
   return code !== undefined;
 }
 
 /** Call this in an exit handler. Returns an error if a target file's code caused the exit. */
 export function endedTheProcess(): UserError | undefined {
-  const code = here.getStore();
+  const code = currentUserCode.getStore();
   if (code === undefined) return undefined;
   return new UserError({
     kind: 'usage',

@@ -9,7 +9,7 @@ import { Connection } from './connection.ts';
 
 const SECOND = 1_000_000_000;
 /** A generous timeout for requests that are expected to finish. */
-const IN_TIME = 60 * SECOND;
+const GENEROUS_TIMEOUT_NS = 60 * SECOND;
 const GET = { method: 'GET', path: '/x' } as const;
 
 test('a request with an invalid path or header is never sent', async () => {
@@ -23,7 +23,9 @@ test('a request with an invalid path or header is never sent', async () => {
     { ...GET, headers: { a: '1\r\nb: 2' } },
   ];
   for (const request of requests) {
-    expect(await connection.exchange(request, IN_TIME)).toMatchObject({ type: 'never-sent' });
+    expect(await connection.exchange(request, GENEROUS_TIMEOUT_NS)).toMatchObject({
+      type: 'never-sent',
+    });
   }
   expect(server.accepted()).toBe(0);
 });
@@ -34,8 +36,14 @@ test('headers and body are sent as given, with Content-Length in bytes', async (
   });
   await using connection = new Connection(server.url);
   const request = { method: 'PUT', path: '/x', body: '"é"' } as const;
-  expect(await connection.exchange(request, IN_TIME)).toMatchObject({ status: 200, body: 'é' });
-  await connection.exchange({ ...request, headers: { 'content-type': 'text/plain' } }, IN_TIME);
+  expect(await connection.exchange(request, GENEROUS_TIMEOUT_NS)).toMatchObject({
+    status: 200,
+    body: 'é',
+  });
+  await connection.exchange(
+    { ...request, headers: { 'content-type': 'text/plain' } },
+    GENEROUS_TIMEOUT_NS,
+  );
   const [plain = '', typed = ''] = server.seen;
   expect(plain).toMatch(/^PUT \/x HTTP\/1\.1\r\nHost: 127\.0\.0\.1:\d+\r\n/);
   expect(plain).toMatch(/Content-Type: application\/json\r\nContent-Length: 4\r\n\r\n"é"$/);
@@ -48,8 +56,8 @@ test('a 1xx response is skipped, and a response without a length ends when the c
   });
   await using connection = new Connection(server.url);
   for (let i = 0; i < 2; i++) {
-    const answer = { type: 'answer', status: 200, body: 'to the end' };
-    expect(await connection.exchange(GET, IN_TIME)).toEqual(answer);
+    const result = { type: 'answer', status: 200, body: 'to the end' };
+    expect(await connection.exchange(GET, GENEROUS_TIMEOUT_NS)).toEqual(result);
   }
   expect(server.accepted()).toBe(2);
 });
@@ -59,7 +67,7 @@ test("a response that is not HTTP leaves the request's outcome unknown", async (
     socket.on('data', () => socket.write('220 mail.example ESMTP\r\n'));
   });
   await using connection = new Connection(server.url);
-  expect(await connection.exchange(GET, IN_TIME)).toMatchObject({
+  expect(await connection.exchange(GET, GENEROUS_TIMEOUT_NS)).toMatchObject({
     type: 'maybe-sent',
     error: expect.stringContaining('invalid HTTP'),
   });
@@ -75,8 +83,8 @@ test('a streaming response is delivered in chunks until the connection is closed
   await using connection = new Connection(server.url);
   const taken = Promise.withResolvers<void>();
   let text = '';
-  const ended = connection.exchange(GET, Infinity, (piece) => {
-    text += Buffer.from(piece).toString();
+  const ended = connection.exchange(GET, Infinity, (chunk) => {
+    text += Buffer.from(chunk).toString();
     if (text === 'abc') taken.resolve();
   });
   await taken.promise;
@@ -88,9 +96,9 @@ test('no request is sent to a server with an untrusted TLS certificate', async (
   const [cert, key, ca] = ['n1.pem', 'n1.key', 'ca.pem'].map((name) =>
     readFileSync(certificateFile(name), 'utf8'),
   );
-  let asked = 0;
+  let requestCount = 0;
   const server = https.createServer({ cert, key }, (_, response) => {
-    asked++;
+    requestCount++;
     response.end('safe');
   });
   server.listen(0, '127.0.0.1');
@@ -104,8 +112,11 @@ test('no request is sent to a server with an untrusted TLS certificate', async (
   const address = server.address();
   const url = `https://127.0.0.1:${typeof address === 'object' ? address?.port : 0}`;
   await using connection = new Connection(url);
-  expect(await connection.exchange(GET, IN_TIME)).toMatchObject({ type: 'never-sent' });
-  expect(asked).toBe(0);
+  expect(await connection.exchange(GET, GENEROUS_TIMEOUT_NS)).toMatchObject({ type: 'never-sent' });
+  expect(requestCount).toBe(0);
   tls.setDefaultCACertificates([...trusted, ca ?? '']);
-  expect(await connection.exchange(GET, IN_TIME)).toMatchObject({ type: 'answer', body: 'safe' });
+  expect(await connection.exchange(GET, GENEROUS_TIMEOUT_NS)).toMatchObject({
+    type: 'answer',
+    body: 'safe',
+  });
 });

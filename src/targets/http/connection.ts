@@ -23,9 +23,9 @@ const NOT_IN_PATH = /[^\x21-\x7e]/;
 type Parser = InstanceType<typeof HTTPParser>;
 
 /** Receives a response body chunk by chunk. */
-export type TakePiece = (piece: Uint8Array) => void;
+export type TakePiece = (chunk: Uint8Array) => void;
 
-interface Asked {
+interface PendingRequest {
   readonly text: string;
   readonly onData: TakePiece | undefined;
   readonly resolve: (exchange: Exchange) => void;
@@ -33,7 +33,7 @@ interface Asked {
   isSent: boolean;
   status: number;
   bytes: number;
-  readonly pieces: Buffer[];
+  readonly chunks: Buffer[];
 }
 
 /**
@@ -47,12 +47,12 @@ interface Asked {
 export class Connection implements AsyncDisposable {
   readonly #url: URL;
   /** The request text after the path. Some servers must normalize unconventional header case. */
-  readonly #version: string;
+  readonly #versionAndHost: string;
   readonly #secureContext: tls.SecureContext | undefined;
   #socket: net.Socket | undefined;
   /** The response parser of the current socket. */
   #parser: Parser | undefined;
-  #asked: Asked | undefined;
+  #pending: PendingRequest | undefined;
 
   /**
    * @param url - an `http:` or `https:` URL, whose path is ignored
@@ -62,7 +62,7 @@ export class Connection implements AsyncDisposable {
   constructor(url: string, secureContext?: tls.SecureContext) {
     this.#url = new URL(url);
     this.#secureContext = secureContext;
-    this.#version = ` HTTP/1.1\r\nHost: ${this.#url.host}\r\n`;
+    this.#versionAndHost = ` HTTP/1.1\r\nHost: ${this.#url.host}\r\n`;
   }
 
   /**
@@ -72,18 +72,18 @@ export class Connection implements AsyncDisposable {
    * @param onData - receives the body in chunks, in which case the returned body is empty
    */
   exchange(request: HttpRequest, deadlineNs: number, onData?: TakePiece): Promise<Exchange> {
-    assert(this.#asked === undefined, 'a connection has one request at a time');
+    assert(this.#pending === undefined, 'a connection has one request at a time');
     const { promise, resolve } = Promise.withResolvers<Exchange>();
     let text: string;
     try {
-      text = this.#textOf(request);
+      text = this.#serialize(request);
     } catch (error) {
       resolve({ type: 'never-sent', error: String(error) });
       return promise;
     }
-    const late = (): void => this.#lose('no answer in time');
+    const late = (): void => this.#fail('no answer in time');
     const timer = deadlineNs === Infinity ? undefined : setTimeout(late, deadlineNs / MILLISECOND);
-    this.#asked = {
+    this.#pending = {
       text,
       onData,
       resolve,
@@ -91,7 +91,7 @@ export class Connection implements AsyncDisposable {
       isSent: false,
       status: 0,
       bytes: 0,
-      pieces: [],
+      chunks: [],
     };
     if (this.#socket === undefined) this.#socket = this.#open();
     else this.#send(this.#socket);
@@ -101,16 +101,16 @@ export class Connection implements AsyncDisposable {
   /** Closes the socket, which ends any pending request, and resolves once it is closed. */
   async [Symbol.asyncDispose](): Promise<void> {
     const socket = this.#socket;
-    this.#lose('the client closed the connection');
+    this.#fail('the client closed the connection');
     if (socket === undefined || socket.closed) return;
     await new Promise<void>((resolve) => void socket.once('close', () => resolve()));
   }
 
-  #textOf({ method, path, headers, body }: HttpRequest): string {
+  #serialize({ method, path, headers, body }: HttpRequest): string {
     if (!path.startsWith('/') || NOT_IN_PATH.test(path)) {
       throw new TypeError(`${JSON.stringify(path)} is not a valid HTTP path`);
     }
-    const head = `${method} ${path}${this.#version}${headers === undefined ? '' : linesOf(headers)}`;
+    const head = `${method} ${path}${this.#versionAndHost}${headers === undefined ? '' : formatHeaders(headers)}`;
     if (body === undefined) return `${head}\r\n`;
     const isTyped = headers !== undefined && /^content-type:/im.test(head);
     const type = isTyped ? '' : 'Content-Type: application/json\r\n';
@@ -135,21 +135,21 @@ export class Connection implements AsyncDisposable {
     socket.on('data', (chunk: Buffer) => {
       if (!isCurrent()) return;
       // Unsolicited data must not be taken for the response to the next request.
-      if (this.#asked === undefined) return this.#lose('unsolicited response');
+      if (this.#pending === undefined) return this.#fail('unsolicited response');
       const parsed = parser.execute(chunk);
       if (parsed instanceof Error && isCurrent())
-        this.#lose(`invalid HTTP response: ${parsed.message}`);
+        this.#fail(`invalid HTTP response: ${parsed.message}`);
     });
     socket.on('end', () => {
       // A response without a length ends when the connection closes.
       if (isCurrent()) parser.finish();
-      if (isCurrent()) this.#lose('the server closed the connection', { isClosedByServer: true });
+      if (isCurrent()) this.#fail('the server closed the connection', { isClosedByServer: true });
     });
     socket.on('error', (error) => {
-      if (isCurrent()) this.#lose(reasonOf(error));
+      if (isCurrent()) this.#fail(describeSocketError(error));
     });
     socket.on('close', () => {
-      if (isCurrent()) this.#lose('the connection was closed');
+      if (isCurrent()) this.#fail('the connection was closed');
     });
     return socket;
   }
@@ -159,67 +159,69 @@ export class Connection implements AsyncDisposable {
     let keepsAlive = false;
     parser[HTTPParser.kOnHeadersComplete] = ({ statusCode, shouldKeepAlive }) => {
       if (this.#socket !== socket) return;
-      if (this.#asked === undefined) return this.#lose('second response to one request');
-      this.#asked.status = statusCode;
+      if (this.#pending === undefined) return this.#fail('second response to one request');
+      this.#pending.status = statusCode;
       keepsAlive = shouldKeepAlive;
     };
     parser[HTTPParser.kOnBody] = (chunk, offset, length) => {
-      if (this.#socket === socket) this.#take(chunk.subarray(offset, offset + length));
+      if (this.#socket === socket) this.#receiveChunk(chunk.subarray(offset, offset + length));
     };
     parser[HTTPParser.kOnMessageComplete] = () => {
-      const asked = this.#asked;
+      const pending = this.#pending;
       // After a 1xx response, the final response is still to come.
-      if (this.#socket !== socket || asked === undefined || asked.status < 200) return;
-      if (!keepsAlive) this.#giveUp();
-      const [only = Buffer.alloc(0)] = asked.pieces;
-      const body = asked.pieces.length > 1 ? Buffer.concat(asked.pieces) : only;
-      this.#end({ type: 'answer', status: asked.status, body: body.toString('utf8') });
+      if (this.#socket !== socket || pending === undefined || pending.status < 200) return;
+      if (!keepsAlive) this.#closeSocket();
+      const [only = Buffer.alloc(0)] = pending.chunks;
+      const body = pending.chunks.length > 1 ? Buffer.concat(pending.chunks) : only;
+      this.#end({ type: 'answer', status: pending.status, body: body.toString('utf8') });
     };
     return parser;
   }
 
   /** Writes the pending request, if there is one. */
   #send(socket: net.Socket): void {
-    if (this.#asked === undefined) return;
+    if (this.#pending === undefined) return;
     // Reset the parser, which may hold the start of a second response to the last request.
     this.#parser?.initialize(HTTPParser.RESPONSE);
     // From here on, any failure leaves the outcome unknown.
-    this.#asked.isSent = true;
-    socket.write(this.#asked.text);
+    this.#pending.isSent = true;
+    socket.write(this.#pending.text);
   }
 
-  #take(piece: Buffer): void {
-    const asked = this.#asked;
-    if (asked === undefined) return;
-    if (asked.onData !== undefined) return asked.onData(piece);
-    asked.bytes += piece.length;
-    if (asked.bytes <= BODY_BYTES_MAX) asked.pieces.push(piece);
-    else this.#lose(`response larger than ${BODY_BYTES_MAX / 2 ** 20} MiB`);
+  #receiveChunk(chunk: Buffer): void {
+    const pending = this.#pending;
+    if (pending === undefined) return;
+    if (pending.onData !== undefined) return pending.onData(chunk);
+    pending.bytes += chunk.length;
+    if (pending.bytes <= BODY_BYTES_MAX) pending.chunks.push(chunk);
+    else this.#fail(`response larger than ${BODY_BYTES_MAX / 2 ** 20} MiB`);
   }
 
-  #lose(error: string, cause?: { readonly isClosedByServer: true }): void {
-    this.#giveUp();
-    if (this.#asked === undefined) return;
+  #fail(error: string, cause?: { readonly isClosedByServer: true }): void {
+    this.#closeSocket();
+    if (this.#pending === undefined) return;
     this.#end(
-      this.#asked.isSent ? { type: 'maybe-sent', error, ...cause } : { type: 'never-sent', error },
+      this.#pending.isSent
+        ? { type: 'maybe-sent', error, ...cause }
+        : { type: 'never-sent', error },
     );
   }
 
-  #giveUp(): void {
+  #closeSocket(): void {
     this.#socket?.destroy();
     this.#socket = undefined;
   }
 
   #end(exchange: Exchange): void {
-    const asked = this.#asked;
-    this.#asked = undefined;
-    clearTimeout(asked?.timer);
-    asked?.resolve(exchange);
+    const pending = this.#pending;
+    this.#pending = undefined;
+    clearTimeout(pending?.timer);
+    pending?.resolve(exchange);
   }
 }
 
 /** @throws TypeError for an invalid header name or value */
-function linesOf(headers: Readonly<Record<string, string>>): string {
+function formatHeaders(headers: Readonly<Record<string, string>>): string {
   let lines = '';
   for (const [name, value] of Object.entries(headers)) {
     validateHeaderName(name);
@@ -230,7 +232,7 @@ function linesOf(headers: Readonly<Record<string, string>>): string {
 }
 
 /** When all addresses of a host fail, Node emits an AggregateError with an empty message. */
-function reasonOf(error: Error): string {
+function describeSocketError(error: Error): string {
   const errors: readonly unknown[] = error instanceof AggregateError ? error.errors : [];
   return (
     [error, ...errors]

@@ -6,7 +6,7 @@ import { HttpClient, NeverSentError } from './http-client.ts';
 
 const SECOND = 1_000_000_000;
 /** A generous timeout for requests that are expected to finish. */
-const IN_TIME = 60 * SECOND;
+const GENEROUS_TIMEOUT_NS = 60 * SECOND;
 const GET = { method: 'GET', path: '/x' } as const;
 
 /** Starts a server that calls `handle` with each request's number, starting at 1. */
@@ -33,12 +33,12 @@ test('HttpClient returns the status and body of a response, even for an error st
     socket.write('HTTP/1.1 500 X\r\ncontent-length: 2\r\n\r\nno');
   });
   await using client = new HttpClient(url);
-  expect(await client.request(GET, IN_TIME)).toEqual({ status: 500, body: 'no' });
+  expect(await client.request(GET, GENEROUS_TIMEOUT_NS)).toEqual({ status: 500, body: 'no' });
 });
 
 test('a refused connection throws NeverSentError', async () => {
   await using client = new HttpClient('http://127.0.0.1:9');
-  await expect(client.request(GET, IN_TIME)).rejects.toBeInstanceOf(NeverSentError);
+  await expect(client.request(GET, GENEROUS_TIMEOUT_NS)).rejects.toBeInstanceOf(NeverSentError);
 });
 
 test('a lost connection or timeout is not a NeverSentError, and the next request reconnects', async () => {
@@ -47,13 +47,13 @@ test('a lost connection or timeout is not a NeverSentError, and the next request
     if (request === 3) socket.write('HTTP/1.1 200 X\r\ncontent-length: 1\r\n\r\n3');
   });
   await using client = new HttpClient(url);
-  const lost = client.request(GET, IN_TIME);
+  const lost = client.request(GET, GENEROUS_TIMEOUT_NS);
   await expect(lost).rejects.toThrow(Error);
   await expect(lost).rejects.not.toBeInstanceOf(NeverSentError);
   const late = client.request(GET, SECOND);
   await expect(late).rejects.toThrow('no answer in time');
   await expect(late).rejects.not.toBeInstanceOf(NeverSentError);
-  expect(await client.request(GET, IN_TIME)).toEqual({ status: 200, body: '3' });
+  expect(await client.request(GET, GENEROUS_TIMEOUT_NS)).toEqual({ status: 200, body: '3' });
 });
 
 test("the base URL's path is prepended to each request path", async () => {
@@ -72,7 +72,7 @@ test("the base URL's path is prepended to each request path", async () => {
   const origin = `http://127.0.0.1:${typeof address === 'object' ? address?.port : 0}`;
   for (const base of ['', '/', '/api/v1', '/api/v1/']) {
     await using client = new HttpClient(`${origin}${base}`);
-    await client.request(GET, IN_TIME);
+    await client.request(GET, GENEROUS_TIMEOUT_NS);
   }
   expect(paths).toEqual(['/x', '/x', '/api/v1/x', '/api/v1/x']);
   expect(() => new HttpClient('redis://127.0.0.1:1')).toThrow('redis://127.0.0.1:1');
@@ -80,7 +80,7 @@ test("the base URL's path is prepended to each request path", async () => {
 
 test('a refused connection to a host name reports the system error', async () => {
   await using client = new HttpClient('http://localhost:9');
-  const refused = client.request(GET, IN_TIME);
+  const refused = client.request(GET, GENEROUS_TIMEOUT_NS);
   await expect(refused).rejects.toBeInstanceOf(NeverSentError);
   await expect(refused).rejects.toThrow(/ECONNREFUSED|EADDRNOTAVAIL/);
 });

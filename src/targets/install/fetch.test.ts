@@ -16,46 +16,47 @@ const STORE: Program = {
   suite: 'bullseye',
 };
 
-let place: string;
+let directory: string;
 beforeEach(() => {
-  place = mkdtempSync(path.join(tmpdir(), 'gong-programs-'));
-  vi.stubEnv('XDG_CACHE_HOME', path.join(place, 'cache'));
-  vi.stubEnv('PATH', `${place}/bin:${process.env['PATH']}`);
-  mkdirSync(path.join(place, 'bin'));
+  directory = mkdtempSync(path.join(tmpdir(), 'gong-programs-'));
+  vi.stubEnv('XDG_CACHE_HOME', path.join(directory, 'cache'));
+  vi.stubEnv('PATH', `${directory}/bin:${process.env['PATH']}`);
+  mkdirSync(path.join(directory, 'bin'));
 });
 afterEach(() => {
   vi.unstubAllEnvs();
-  rmSync(place, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 });
 
-function program(name: string, script: string): void {
-  const file = path.join(place, 'bin', name);
+function writeProgram(name: string, script: string): void {
+  const file = path.join(directory, 'bin', name);
   writeFileSync(file, `#!/bin/sh\n${script}\n`);
   chmodSync(file, 0o755);
 }
 
 /** Installs fake Debian tools that never use the network. */
 function fakeDebian(update: string = ''): void {
-  program(
+  writeProgram(
     'apt-get',
-    `echo "$*" >> ${place}/asked
+    `echo "$*" >> ${directory}/asked
      case $1 in
        update) ${update === '' ? ':' : update} ;;
        download) for last; do :; done; touch "$last.deb" ;;
      esac`,
   );
-  program(
+  writeProgram(
     'dpkg-deb',
     `mkdir -p "$3/usr/bin" "$3/usr/lib/x86_64-linux-gnu"
      printf '#!/bin/sh\\n' > "$3/usr/bin/gong-test-store"; chmod +x "$3/usr/bin/gong-test-store"`,
   );
 }
 
-const asked = (): readonly string[] => readFileSync(`${place}/asked`, 'utf8').trim().split('\n');
+const aptCalls = (): readonly string[] =>
+  readFileSync(`${directory}/asked`, 'utf8').trim().split('\n');
 
 test('a program in PATH is used without fetching anything', async () => {
-  program(STORE.command, '');
-  const file = path.join(place, 'bin', STORE.command);
+  writeProgram(STORE.command, '');
+  const file = path.join(directory, 'bin', STORE.command);
   expect(await fetchProgram(STORE)).toBe(file);
   expect(findProgram(STORE)).toEqual({ file, env: {}, isFetched: false });
 });
@@ -75,10 +76,10 @@ describe.runIf((await debianMirror()) !== undefined)('on a machine with a Debian
     fakeDebian();
     const file = await fetchProgram(STORE);
     expect(file).toBe(
-      path.join(place, 'cache/gong/programs/store-bullseye/usr/bin', STORE.command),
+      path.join(directory, 'cache/gong/programs/store-bullseye/usr/bin', STORE.command),
     );
-    expect(asked()).toHaveLength(2);
-    expect(asked()[1]).toMatch(/^download .* store libstore1$/);
+    expect(aptCalls()).toHaveLength(2);
+    expect(aptCalls()[1]).toMatch(/^download .* store libstore1$/);
     const libraries = path.join(directoryOf(STORE), 'usr/lib/x86_64-linux-gnu');
     expect(findProgram(STORE)).toEqual({
       file,
@@ -87,19 +88,19 @@ describe.runIf((await debianMirror()) !== undefined)('on a machine with a Debian
       root: directoryOf(STORE),
     });
     expect(await fetchProgram(STORE)).toBe(file);
-    expect(asked(), 'the second call does not run apt-get').toHaveLength(2);
+    expect(aptCalls(), 'the second call does not run apt-get').toHaveLength(2);
     expect(await readdir(path.dirname(directoryOf(STORE)))).toEqual(['store-bullseye']);
   });
 
   test("a release that the mirror no longer has is fetched from Debian's archive", async () => {
-    fakeDebian(`[ -e ${place}/once ] || {
-      touch ${place}/once
+    fakeDebian(`[ -e ${directory}/once ] || {
+      touch ${directory}/once
       echo "E: The repository 'x bullseye Release' does not have a Release file." >&2; exit 100
     }`);
-    const said: string[] = [];
-    await fetchProgram(STORE, { onProgress: (line) => said.push(line) });
-    expect(said).toHaveLength(2);
-    expect(said[1]).toContain('from http://archive.debian.org/debian');
+    const progress: string[] = [];
+    await fetchProgram(STORE, { onProgress: (line) => progress.push(line) });
+    expect(progress).toHaveLength(2);
+    expect(progress[1]).toContain('from http://archive.debian.org/debian');
   });
 
   test("a failed download reports apt's error and leaves no files", async () => {
@@ -109,7 +110,7 @@ describe.runIf((await debianMirror()) !== undefined)('on a machine with a Debian
       kind: 'infrastructure',
       why: 'Failed to fetch http://mirror/x  Could not resolve',
     });
-    expect(asked(), 'the archive is not tried').toHaveLength(1);
+    expect(aptCalls(), 'the archive is not tried').toHaveLength(1);
     expect(await readdir(path.dirname(directoryOf(STORE)))).toEqual([]);
   });
 });

@@ -16,7 +16,7 @@ export interface FetchOptions {
 }
 
 /** Debian's archive of releases that the mirrors no longer carry. */
-const ARCHIVE = 'http://archive.debian.org/debian';
+const DEBIAN_ARCHIVE_URL = 'http://archive.debian.org/debian';
 
 /**
  * Unpacks a program's packages into the user's cache, unless it is already available, and returns
@@ -48,7 +48,7 @@ export async function fetchProgram(program: Program, options: FetchOptions = {})
     return defined(findProgram(program), 'the unpacked program can be found').file;
   } catch (cause) {
     options.signal?.throwIfAborted();
-    throw notToBeHad(program, cause);
+    throw fetchError(program, cause);
   } finally {
     await rm(scratch, { recursive: true, force: true });
   }
@@ -77,7 +77,10 @@ async function download(
     const options = `[signed-by=/usr/share/keyrings/debian-archive-keyring.gpg${more}]`;
     await writeFile(list, `deb ${options} ${uri} ${program.suite} main\n`);
     await output('apt-get', ['update', '--error-on=any', ...flags], signal);
-    const names = new Set([...program.packages, ...(await dependenciesOf(program, flags, signal))]);
+    const names = new Set([
+      ...program.packages,
+      ...(await listDependencies(program, flags, signal)),
+    ]);
     // `apt-get download` writes to its working directory.
     const get = ['apt-get', 'download', ...flags, ...names];
     await output('env', [`--chdir=${packages}`, ...get], signal);
@@ -90,12 +93,12 @@ async function download(
     if (!/does not have a Release file|no longer has a Release file/.test(String(error)))
       throw error;
     // Archived releases are not signed again, so their signatures have expired.
-    await from(ARCHIVE, ' check-valid-until=no');
+    await from(DEBIAN_ARCHIVE_URL, ' check-valid-until=no');
   }
 }
 
 /** Lists the dependencies to fetch. This includes the C library if the machine's is older. */
-async function dependenciesOf(
+async function listDependencies(
   { packages, dependencies }: Program,
   flags: readonly string[],
   signal: AbortSignal | undefined,
@@ -110,10 +113,11 @@ async function dependenciesOf(
     .filter((name) => dependencies.test(name));
 }
 
-function notToBeHad({ target, packages, suite }: Program, cause: unknown): UserError {
+function fetchError({ target, packages, suite }: Program, cause: unknown): UserError {
   const hasApt = existsSync('/usr/bin/apt-get');
-  const said = errorMessage(cause);
-  const line = said.split('\n').find((one) => one.startsWith('E: ')) ?? said.split('\n')[0] ?? '';
+  const message = errorMessage(cause);
+  const line =
+    message.split('\n').find((one) => one.startsWith('E: ')) ?? message.split('\n')[0] ?? '';
   return new UserError({
     kind: 'infrastructure',
     code: 'GONG-E400',

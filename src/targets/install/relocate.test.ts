@@ -6,9 +6,9 @@ import { expect, onTestFinished, test } from 'vitest';
 import { relocate } from './relocate.ts';
 
 test('relocated packages use their own files and loader, even in a path with a space', async () => {
-  const place = fs.mkdtempSync(path.join(tmpdir(), 'gong-relocate-'));
-  onTestFinished(() => fs.rmSync(place, { recursive: true }));
-  const [root, moved] = [`${place}/root`, `${place}/my cache`];
+  const directory = fs.mkdtempSync(path.join(tmpdir(), 'gong-relocate-'));
+  onTestFinished(() => fs.rmSync(directory, { recursive: true }));
+  const [root, moved] = [`${directory}/root`, `${directory}/my cache`];
   const libraries = 'usr/lib/x86_64-linux-gnu';
   fs.mkdirSync(`${root}/${libraries}`, { recursive: true });
   const loader = '#!/bin/sh\nprintf "%s\\n" "$@"\n';
@@ -20,23 +20,23 @@ test('relocated packages use their own files and loader, even in a path with a s
   fs.renameSync(root, moved);
 
   expect(fs.readFileSync(`${moved}/usr/store.conf`, 'utf8')).toBe('own');
-  const words = execFileSync(`${moved}/launchers/store`, ['a b'], { encoding: 'utf8' });
+  const output = execFileSync(`${moved}/launchers/store`, ['a b'], { encoding: 'utf8' });
   expect(
-    words
+    output
       .trim()
       .split('\n')
-      .map((word) => path.normalize(word)),
+      .map((line) => path.normalize(line)),
   ).toEqual(['--library-path', `${moved}/${libraries}`, `${moved}/usr/bin/store`, 'a b']);
 });
 
 test('relocation does not modify an outside directory that the packages link to', async () => {
-  const place = fs.mkdtempSync(path.join(tmpdir(), 'gong-relocate-'));
-  onTestFinished(() => fs.rmSync(place, { recursive: true }));
-  for (const name of ['root', 'outside']) fs.mkdirSync(`${place}/${name}`);
-  fs.symlinkSync(`${place}/file`, `${place}/outside/link`);
-  fs.symlinkSync(`${place}/outside`, `${place}/root/certs`);
+  const directory = fs.mkdtempSync(path.join(tmpdir(), 'gong-relocate-'));
+  onTestFinished(() => fs.rmSync(directory, { recursive: true }));
+  for (const name of ['root', 'outside']) fs.mkdirSync(`${directory}/${name}`);
+  fs.symlinkSync(`${directory}/file`, `${directory}/outside/link`);
+  fs.symlinkSync(`${directory}/outside`, `${directory}/root/certs`);
 
-  await relocate(`${place}/root`, 'usr/bin/store');
+  await relocate(`${directory}/root`, 'usr/bin/store');
 
-  expect(fs.readlinkSync(`${place}/outside/link`)).toBe(`${place}/file`);
+  expect(fs.readlinkSync(`${directory}/outside/link`)).toBe(`${directory}/file`);
 });

@@ -29,12 +29,12 @@ async function makeLinksRelative(root: string, folder: string = root): Promise<v
 }
 
 /** A C library works only with its own loader, so a script starts the program through it. */
-async function writeLauncher(parts: {
+async function writeLauncher(options: {
   readonly root: string;
   readonly file: string;
   readonly loader: string;
 }): Promise<void> {
-  const { root, file, loader } = parts;
+  const { root, file, loader } = options;
   const libraries = librariesIn(root).map((folder) => `$root/${path.relative(root, folder)}`);
   const lines = [
     '#!/bin/sh',

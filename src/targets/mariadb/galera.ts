@@ -29,7 +29,7 @@ export function galeraNode(request: LaunchRequest, base: string): GaleraNode {
     listens: { host, port },
     others,
     relay,
-  } = placesOf(request);
+  } = assignAddresses(request);
   const provider = [
     `gmcast.listen_addr=tcp://${host}:${port}`,
     `ist.recv_addr=${host}:${port - 1}`,
@@ -54,14 +54,14 @@ export function galeraNode(request: LaunchRequest, base: string): GaleraNode {
   return { args, isFounder: request.node === request.initial[0], relay };
 }
 
-interface Places {
+interface GaleraAddresses {
   readonly listens: Place;
   readonly others: readonly Place[];
   readonly relay: RelayPlan | undefined;
 }
 
 /** Gives each node its own loopback addresses, so that it can use three of the cluster's ports. */
-function placesOf(request: LaunchRequest): Places {
+function assignAddresses(request: LaunchRequest): GaleraAddresses {
   const { node, common, peerPort, peers } = request;
   const addresses = addressesOf(request);
   if (addresses === undefined) {

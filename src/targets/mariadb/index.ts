@@ -32,14 +32,14 @@ export function makeMariadbTarget(): Target {
     levels: ['read-uncommitted', 'read-committed', 'repeatable-read', 'serializable'],
     choices: { snapshotIsolation: ['false', 'true'] },
     readModes: ['sync-wait', 'local'],
-    documented,
+    documented: documentedGuarantee,
     prepare: prepareMariadbSession,
     // The packager's name follows the version: `10.11.18-MariaDB-0+deb12u1`.
     readVersion: async (query) => (await readVersion(query))?.replace(/-MariaDB.*/, ''),
     readSettings,
     launch: mariadbNode,
-    remarks: (tunables, { nodes, isLaunched }) =>
-      nodes === 1 ? [] : remarksOnGalera(tunables, isLaunched),
+    remarks: (config, { nodes, isLaunched }) =>
+      nodes === 1 ? [] : galeraWarnings(config, isLaunched),
     fatalPatterns: [
       /InnoDB: Assertion failure/,
       /Assertion `.*' failed/,
@@ -63,10 +63,10 @@ export function makeTidbTarget(): Target {
           ? 'snapshot-isolation'
           : 'read-committed',
     }),
-    async prepare(query, tunables) {
-      await prepareSession(query, tunables);
+    async prepare(query, config) {
+      await prepareSession(query, config);
       // Read committed takes effect only in pessimistic transactions.
-      const mode = tunables.isolation === 'read-committed' ? 'pessimistic' : tunables['txnMode'];
+      const mode = config.isolation === 'read-committed' ? 'pessimistic' : config['txnMode'];
       await query(`SET SESSION tidb_txn_mode = '${mode}', tidb_retry_limit = 0`);
       return undefined;
     },
@@ -105,13 +105,16 @@ async function readSettings(
   };
 }
 
-function documented(tunables: Tunables, { nodes, readMode, servers }: Deployment): Documented {
+function documentedGuarantee(
+  config: Tunables,
+  { nodes, readMode, servers }: Deployment,
+): Documented {
   const isOwnCluster = nodes > 1 && servers['syncedBinlog'] === undefined;
   // Galera nodes that Gong starts have no binary log. A commit survives as long as one node does.
   const weaknesses = isOwnCluster
     ? [{ ...EARLY_VISIBILITY, faults: ['kill:all'] }]
     : crashWeaknesses(servers);
-  const single = { ...alone(tunables), weaknesses };
+  const single = { ...singleServerGuarantee(config), weaknesses };
   // A single endpoint may be one node of a cluster, or a load balancer.
   if (nodes === 1 && !isOnAnyServer(servers, 'galera', 'true')) return single;
   // Galera's manual, "Isolation Levels": no weaker than on one server, but serializable holds only within a node.
@@ -125,7 +128,7 @@ function documented(tunables: Tunables, { nodes, readMode, servers }: Deployment
   return { ...single, isolation, weaker };
 }
 
-function alone({ isolation, snapshotIsolation }: Tunables): Documented {
+function singleServerGuarantee({ isolation, snapshotIsolation }: Tunables): Documented {
   if (isolation === 'read-uncommitted') {
     const note = 'reads see uncommitted writes';
     return { isolation, weaker: { allows: ['dirty-read', 'failed-write-visible'], note } };
@@ -147,7 +150,7 @@ function crashWeaknesses(servers: ServerSettings): readonly Weakness[] {
   return isOnAnyServer(servers, 'syncedBinlog', 'false') ? [EARLY_VISIBILITY] : [];
 }
 
-function remarksOnGalera({ isolation }: Tunables, isLaunched: boolean): readonly string[] {
+function galeraWarnings({ isolation }: Tunables, isLaunched: boolean): readonly string[] {
   const weak =
     'Galera guarantees serializable only within one node, so transactions are checked as ' +
     'read-committed. For a stronger test, pass --isolation repeatable-read --set ' +

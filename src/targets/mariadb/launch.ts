@@ -5,7 +5,7 @@ import { defined } from '../../lib/assert.ts';
 import { requireServer } from '../sql/program.ts';
 import { galeraNode, type GaleraNode } from './galera.ts';
 
-const KEEPER = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
+const WRAPPER_PATH = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
 
 /**
  * SAFETY: without a binary log, InnoDB makes a commit visible before it writes the redo log
@@ -62,11 +62,11 @@ export function mariadbNode(request: LaunchRequest): LaunchSpec {
     ...(request.peers.length === 0 ? SYNCED_BINLOG : []),
   ];
   const galera = request.peers.length === 0 ? undefined : galeraNode(request, base);
-  const kept: KeptMariadb = { command, env, base, home, args, galera };
+  const launch: KeptMariadb = { command, env, base, home, args, galera };
   // Galera's state transfer scripts create their own process groups.
   return {
     command: process.execPath,
-    args: [KEEPER, JSON.stringify(kept)],
+    args: [WRAPPER_PATH, JSON.stringify(launch)],
     env: {},
     hasDetachedChildren: true,
   };

@@ -25,11 +25,11 @@ export async function prepareSession(query: Query, { isolation }: Tunables): Pro
 /** Sets up a client's session in MariaDB. See `SqlSystem.prepare`. */
 export async function prepareMariadbSession(
   query: Query,
-  tunables: Tunables,
+  config: Tunables,
   { readMode, endpoints }: { readonly readMode: string; readonly endpoints: number },
 ): Promise<RollbackCheck | undefined> {
-  await prepareSession(query, tunables);
-  if (tunables['snapshotIsolation'] === 'true')
+  await prepareSession(query, config);
+  if (config['snapshotIsolation'] === 'true')
     await query('SET SESSION innodb_snapshot_isolation = ON');
   else await queryIfKnown(query, 'SET SESSION innodb_snapshot_isolation = OFF');
   await queryIfKnown(query, 'SET SESSION wsrep_sync_wait = 0, wsrep_retry_autocommit = 0');

@@ -8,7 +8,7 @@ import { type ErrorKind, type LogIn, TABLE, type Wire } from '../sql/wire.ts';
  * and 1205 (Galera lost quorum or timed out), 1053 and 1927 (shutdown), and TiDB's 1105 ("execution
  * result undetermined") and 9001 to 9005 (PD or TiKV did not respond).
  */
-const KINDS: ReadonlyMap<number, ErrorKind> = new Map([
+const ERROR_KINDS: ReadonlyMap<number, ErrorKind> = new Map([
   [1213, 'aborted'], // Deadlock: the server rolled back. For Galera, see `session.ts`.
   [1020, 'aborted'], // The row changed after the snapshot: the server rolled back.
   [1290, 'aborted'], // A read-only server refuses the write.
@@ -37,15 +37,17 @@ export const MYSQL_WIRE: Wire = {
   upsert: `${INSERT} VALUES(v)`,
   append: `${INSERT} CONCAT(v, VALUES(v))`,
   loadDriver: () =>
-    (driver ??= import('mysql2/promise').then((mysql) => logInBy(mysql.createConnection))),
+    (driver ??= import('mysql2/promise').then((mysql) => createLogIn(mysql.createConnection))),
   errorOf(error) {
     const number = error instanceof Error && 'errno' in error ? Number(error.errno) : 0;
     // Socket errors have negative numbers.
-    return number > 0 ? { code: String(number), kind: KINDS.get(number) ?? 'other' } : undefined;
+    return number > 0
+      ? { code: String(number), kind: ERROR_KINDS.get(number) ?? 'other' }
+      : undefined;
   },
 };
 
-function logInBy(connect: typeof createConnection): LogIn {
+function createLogIn(connect: typeof createConnection): LogIn {
   return async (socket, { hasTls, ...to }) => {
     socket.connect(to.port, to.host);
     // SAFETY: for an IP address mysql2 gives Node no name to verify. Node then takes the socket's `_host`, which it

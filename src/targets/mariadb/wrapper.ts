@@ -61,9 +61,9 @@ async function recoverPosition(): Promise<readonly string[]> {
   const log = path.join(home, 'recovery.log');
   writeFileSync(log, '');
   await steps.run(command, [...serverArgs, '--wsrep-recover', `--log-error=${log}`]);
-  const said = readFileSync(log, 'utf8');
-  process.stderr.write(said);
-  const position = /Recovered position: (\S+)/.exec(said)?.[1];
+  const output = readFileSync(log, 'utf8');
+  process.stderr.write(output);
+  const position = /Recovered position: (\S+)/.exec(output)?.[1];
   return position === undefined ? [] : [`--wsrep-start-position=${position}`];
 }
 

@@ -30,7 +30,7 @@ const NO_MESSAGE_FOUND = 10_037;
  * "JetStream system temporarily unavailable" (10008) is excluded: any server that knows no leader
  * may return it while the leader accepts the same request.
  */
-const DEFINITE: ReadonlySet<number | undefined> = new Set([
+const DEFINITE_ERRORS: ReadonlySet<number | undefined> = new Set([
   // Wrong last sequence: the revision is compared before the message is stored.
   10_071,
   // Wrong last sequence, while another change of the key is in progress.
@@ -40,8 +40,8 @@ const DEFINITE: ReadonlySet<number | undefined> = new Set([
 ]);
 
 /** @throws StepError when there is no response, or it is not a JSON object */
-export async function askApi(ask: Ask, request: Request): Promise<Reply> {
-  const text = (await ask(request)).string();
+export async function askApi(send: Ask, request: Request): Promise<Reply> {
+  const text = (await send(request)).string();
   const reply = tryParseJson(text);
   if (typeof reply === 'object' && reply !== null) return reply;
   throw errorOf(request, { error: { description: `unexpected response: ${text.slice(0, 200)}` } });
@@ -49,7 +49,7 @@ export async function askApi(ask: Ask, request: Request): Promise<Reply> {
 
 /** Classifies a response that lacks the expected result as `fail` or `info`. */
 export function errorOf({ isChange }: Request, { error }: Reply): StepError {
-  const outcome = isChange && !DEFINITE.has(error?.err_code) ? 'info' : 'fail';
+  const outcome = isChange && !DEFINITE_ERRORS.has(error?.err_code) ? 'info' : 'fail';
   const text =
     typeof error?.description === 'string' ? error.description : 'the response contains no result';
   // Strip the sequence number, so that reports can group equal errors.
@@ -57,22 +57,22 @@ export function errorOf({ isChange }: Request, { error }: Reply): StepError {
 }
 
 /** Appends a message to the stream of its subject, and waits for the acknowledgement. */
-export async function publish(ask: Ask, message: Omit<Request, 'isChange'>): Promise<void> {
+export async function publish(send: Ask, message: Omit<Request, 'isChange'>): Promise<void> {
   const request = { ...message, isChange: true };
-  const reply = await askApi(ask, request);
+  const reply = await askApi(send, request);
   if (reply.error !== undefined || typeof reply.seq !== 'number') throw errorOf(request, reply);
 }
 
 /** Reads a message from the stream's leader. Returns undefined if there is none. */
 export async function getFromLeader(
-  ask: Ask,
+  send: Ask,
   stream: string,
   query:
     { readonly last_by_subj: string } | { readonly next_by_subj: string; readonly seq: number },
 ): Promise<Stored | undefined> {
   const subject = `$JS.API.STREAM.MSG.GET.${stream}`;
   const request = { subject, body: JSON.stringify(query), isChange: false };
-  const reply = await askApi(ask, request);
+  const reply = await askApi(send, request);
   if (reply.error?.err_code === NO_MESSAGE_FOUND) return undefined;
   const { seq, data = '' } = reply.message ?? {};
   if (typeof seq !== 'number' || typeof data !== 'string') throw errorOf(request, reply);

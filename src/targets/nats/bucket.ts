@@ -5,23 +5,23 @@ import { getFromLeader, publish, type Stored } from './api.ts';
 import type { Ask } from './connection.ts';
 import { BUCKET, subjectOf } from './streams.ts';
 
-export async function readFromLeader(ask: Ask, key: string): Promise<Attempted> {
-  return done(valueOf((await last(ask, key))?.text));
+export async function readFromLeader(send: Ask, key: string): Promise<Attempted> {
+  return done(valueOf((await getLastMessage(send, key))?.text));
 }
 
 /** Reads from any replica. The response does not identify the replica. */
-export async function readDirect(ask: Ask, key: string): Promise<Attempted> {
+export async function readDirect(send: Ask, key: string): Promise<Attempted> {
   const subject = `$JS.API.DIRECT.GET.${BUCKET.name}.${subjectOf(BUCKET, key)}`;
-  const answer = await ask({ subject, isChange: false });
-  const { headers } = answer;
+  const response = await send({ subject, isChange: false });
+  const { headers } = response;
   if (headers?.code === 404) return done(null);
-  if (headers?.has('Nats-Sequence') === true) return done(valueOf(answer.string()));
+  if (headers?.has('Nats-Sequence') === true) return done(valueOf(response.string()));
   throw new StepError('fail', `direct get returned no message: ${headers?.status ?? 'no status'}`);
 }
 
 /** @param revision - the expected revision, or 0 for a key that was never written */
 export async function write(
-  ask: Ask,
+  send: Ask,
   key: string,
   value: string | null,
   revision?: number,
@@ -30,7 +30,7 @@ export async function write(
     ...(value === null && { 'KV-Operation': 'DEL' }),
     ...(revision !== undefined && { 'Nats-Expected-Last-Subject-Sequence': String(revision) }),
   };
-  await publish(ask, { subject: subjectOf(BUCKET, key), body: value ?? '', headers });
+  await publish(send, { subject: subjectOf(BUCKET, key), body: value ?? '', headers });
   return done();
 }
 
@@ -42,15 +42,15 @@ export async function write(
  * revision, through an update that writes the same value again.
  */
 export async function compareAndSet(
-  ask: Ask,
+  send: Ask,
   key: string,
   { from, to }: { readonly from: string | null; readonly to: string | null },
 ): Promise<Attempted> {
-  const found = await last(ask, key);
+  const found = await getLastMessage(send, key);
   const [value, revision] = [valueOf(found?.text), found?.sequence ?? 0];
-  if (value === from) return write(ask, key, to, revision);
+  if (value === from) return write(send, key, to, revision);
   try {
-    await write(ask, key, value, revision);
+    await write(send, key, value, revision);
     return NOT_APPLIED;
   } catch (error) {
     // The value stays the same whether or not this update is applied.
@@ -58,8 +58,8 @@ export async function compareAndSet(
   }
 }
 
-function last(ask: Ask, key: string): Promise<Stored | undefined> {
-  return getFromLeader(ask, BUCKET.name, { last_by_subj: subjectOf(BUCKET, key) });
+function getLastMessage(send: Ask, key: string): Promise<Stored | undefined> {
+  return getFromLeader(send, BUCKET.name, { last_by_subj: subjectOf(BUCKET, key) });
 }
 
 /** A deletion marker has an empty body, whereas JSON values are never empty. */

@@ -5,9 +5,9 @@ import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { startRudeServer } from '../testing/rude-server.ts';
 import { makeNatsTarget } from './index.ts';
 
-type Answer = (socket: Socket, inbox: string) => void;
+type ScriptedResponse = (socket: Socket, inbox: string) => void;
 
-const IN_TIME = 60 * SECOND;
+const GENEROUS_TIMEOUT_NS = 60 * SECOND;
 const INFO = { server_name: 'n1', version: '2.10.0', headers: true, proto: 1, max_payload: 4096 };
 
 function message(inbox: string, body: Json): string {
@@ -15,27 +15,28 @@ function message(inbox: string, body: Json): string {
   return `MSG ${inbox} 1 ${text.length}\r\n${text}\r\n`;
 }
 const json =
-  (body: Json): Answer =>
+  (body: Json): ScriptedResponse =>
   (socket, inbox) =>
     socket.write(message(inbox, body));
-const error = (code: number): Answer =>
+const error = (code: number): ScriptedResponse =>
   json({ seq: 0, error: { err_code: code, description: 'no' } });
 const status =
-  (code: number): Answer =>
+  (code: number): ScriptedResponse =>
   (socket, inbox) =>
     socket.write(`HMSG ${inbox} 1 16 16\r\nNATS/1.0 ${code}\r\n\r\n\r\n`);
-const stored = (seq: number, text: string): Answer => json({ message: { seq, data: btoa(text) } });
-const drop: Answer = (socket) => socket.destroy();
+const stored = (seq: number, text: string): ScriptedResponse =>
+  json({ message: { seq, data: btoa(text) } });
+const drop: ScriptedResponse = (socket) => socket.destroy();
 
 /** Starts a fake NATS server that gives each request the next scripted response. */
-async function serving(...answers: readonly Answer[]) {
+async function startFakeServer(...responses: readonly ScriptedResponse[]) {
   const subjects: string[] = [];
   const server = await startRudeServer((socket) => {
     socket.write(`INFO ${JSON.stringify(INFO)}\r\n`);
     socket.on('data', (chunk: Buffer) => {
       if (chunk.includes('PING\r\n')) socket.write('PONG\r\n');
       const [, subject, inbox = ''] = /^H?PUB (\S+) (\S+)/m.exec(chunk.toString()) ?? [];
-      if (subject !== undefined) (answers[subjects.push(subject) - 1] ?? drop)(socket, inbox);
+      if (subject !== undefined) (responses[subjects.push(subject) - 1] ?? drop)(socket, inbox);
     });
   });
   onTestFinished(() => server[Symbol.asyncDispose]());
@@ -45,11 +46,11 @@ async function serving(...answers: readonly Answer[]) {
 function clientOf({ url }: { url: string }, model = 'cas-register', readMode = 'leader') {
   const client = makeNatsTarget().connect(url, { readMode, model, inSessions: false });
   onTestFinished(async () => client[Symbol.asyncDispose]());
-  return (f: string, value: Json = null, deadlineNs = IN_TIME) =>
+  return (f: string, value: Json = null, deadlineNs = GENEROUS_TIMEOUT_NS) =>
     client.invoke({ f, key: 'k', value }, deadlineNs);
 }
 
-test.each<[string, string, Answer]>([
+test.each<[string, string, ScriptedResponse]>([
   ['info', 'a disconnect before the response', drop],
   [
     'info',
@@ -61,14 +62,14 @@ test.each<[string, string, Answer]>([
   ['info', '"temporarily unavailable"', error(10_008)],
   ['fail', '"wrong last sequence"', error(10_071)],
   ['fail', '"no responders"', status(503)],
-])('a NATS write completes as %s after %s, and is not retried', async (type, _, answer) => {
-  const server = await serving(answer);
+])('a NATS write completes as %s after %s, and is not retried', async (type, _, response) => {
+  const server = await startFakeServer(response);
   expect(await clientOf(server)('write', 5)).toMatchObject({ type });
   expect([server.subjects, server.accepted()]).toEqual([['$KV.gong.k'], 1]);
 });
 
 test('a disconnect after the response does not change the result, and the client reconnects', async () => {
-  const server = await serving(
+  const server = await startFakeServer(
     (socket, inbox) => socket.end(message(inbox, { seq: 1 })),
     stored(1, '5'),
   );
@@ -88,28 +89,28 @@ test('a write fails definitely if the server disconnects or stays silent before 
 });
 
 test('compare-and-set sends the revision that it read from the leader', async () => {
-  const server = await serving(stored(17, '1'), json({ seq: 18 }));
+  const server = await startFakeServer(stored(17, '1'), json({ seq: 18 }));
   const invoke = clientOf(server, 'cas-register', 'direct');
   expect(await invoke('cas', [1, 2])).toEqual({ type: 'ok', value: [1, 2] });
   expect(server.seen.join('')).toContain('Nats-Expected-Last-Subject-Sequence: 17\r\n');
 });
 
-test.each<[string, Answer, object]>([
+test.each<[string, ScriptedResponse, object]>([
   ['confirms the revision', json({ seq: 18 }), { type: 'ok', applied: false }],
   ['has a later revision', error(10_071), { type: 'fail' }],
   ['does not respond', drop, { type: 'fail' }],
 ])(
   'a compare-and-set mismatch counts only if the revision is confirmed: the stream %s',
-  async (_, answer, completion) => {
-    const server = await serving(stored(17, '3'), answer);
+  async (_, response, completion) => {
+    const server = await startFakeServer(stored(17, '3'), response);
     expect(await clientOf(server)('cas', [1, 2])).toMatchObject(completion);
     expect(server.seen.join('')).toContain('Nats-Expected-Last-Subject-Sequence: 17\r\n\r\n3\r\n');
   },
 );
 
 test('a read treats only a "not found" error as an absent key', async () => {
-  const fromLeader = clientOf(await serving(error(10_037), error(10_059)));
-  const direct = clientOf(await serving(status(404), status(408)), 'register', 'direct');
+  const fromLeader = clientOf(await startFakeServer(error(10_037), error(10_059)));
+  const direct = clientOf(await startFakeServer(status(404), status(408)), 'register', 'direct');
   for (const invoke of [fromLeader, direct]) {
     expect(await invoke('read')).toEqual({ type: 'ok', value: null });
     expect(await invoke('read')).toMatchObject({ type: 'fail' });
@@ -118,7 +119,7 @@ test('a read treats only a "not found" error as an absent key', async () => {
 
 test('a dequeue retries after a lost race, but not after a deletion with an unknown outcome', async () => {
   const won = json({ success: true });
-  const server = await serving(
+  const server = await startFakeServer(
     stored(1, '7'),
     error(10_043),
     stored(2, '8'),
@@ -134,10 +135,13 @@ test('a dequeue retries after a lost race, but not after a deletion with an unkn
 
 test('the probe does not recreate a stream that has disappeared', async () => {
   const led = json({ state: {}, cluster: { leader: 'n2' } });
-  const server = await serving(led, led, led, error(10_059));
+  const server = await startFakeServer(led, led, led, error(10_059));
   const target = makeNatsTarget();
-  expect(await target.probe(server.url, IN_TIME)).toMatchObject({ role: 'follower', leader: 'n2' });
-  expect(await target.probe(server.url, IN_TIME)).toHaveProperty('failure');
+  expect(await target.probe(server.url, GENEROUS_TIMEOUT_NS)).toMatchObject({
+    role: 'follower',
+    leader: 'n2',
+  });
+  expect(await target.probe(server.url, GENEROUS_TIMEOUT_NS)).toHaveProperty('failure');
   expect(server.subjects.join()).not.toContain('CREATE');
 });
 

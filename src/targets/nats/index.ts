@@ -31,14 +31,14 @@ function connectTo(url: string, { readMode, model }: ConnectOptions): Client {
     models: MODELS,
     connection,
     perform(call, endMs) {
-      const ask: Ask = (request) => connection.ask(request, endMs);
-      if (call.type === 'read') return read(ask, call.key);
+      const send: Ask = (request) => connection.ask(request, endMs);
+      if (call.type === 'read') return read(send, call.key);
       const { command } = call;
-      if (command.type === 'put') return write(ask, command.key, command.value);
-      if (command.type === 'delete') return write(ask, command.key, null);
-      if (command.type === 'cas') return compareAndSet(ask, command.key, command);
-      if (command.type === 'enqueue') return enqueue(ask, command.key, command.element);
-      return command.type === 'dequeue' ? dequeue(ask, command.key) : undefined;
+      if (command.type === 'put') return write(send, command.key, command.value);
+      if (command.type === 'delete') return write(send, command.key, null);
+      if (command.type === 'cas') return compareAndSet(send, command.key, command);
+      if (command.type === 'enqueue') return enqueue(send, command.key, command.element);
+      return command.type === 'dequeue' ? dequeue(send, command.key) : undefined;
     },
   });
 }
@@ -88,7 +88,7 @@ function promises({ readMode, model }: PromiseContext): ConsistencyPromise {
 }
 
 /** A loopback address on which no node listens. */
-const DEAD_END = '127.0.0.2';
+const UNUSED_ADDRESS = '127.0.0.2';
 
 /** Returns the command of one server with JetStream enabled. */
 function natsNode(request: LaunchRequest, { file, env }: FoundProgram): LaunchSpec {
@@ -110,6 +110,6 @@ function clusterFlags({ host, peerPort, peers }: LaunchRequest): readonly string
     `--cluster=nats://${host}:${peerPort}`,
     `--routes=${peers.map((peer) => `nats://${peer.host}:${peer.port}`).join(',')}`,
     // Servers gossip and dial advertised addresses, and a real one would bypass the links.
-    `--cluster_advertise=${DEAD_END}:${peerPort}`,
+    `--cluster_advertise=${UNUSED_ADDRESS}:${peerPort}`,
   ];
 }

@@ -31,12 +31,12 @@ export class StreamProbe {
     this.#urls.add(url);
     const endMs = performance.now() + timeoutNs / MILLISECOND;
     await using connection = new Connection(url);
-    const ask: Ask = (request) => connection.ask(request, endMs);
+    const send: Ask = (request) => connection.ask(request, endMs);
     try {
       for (const stream of [BUCKET, QUEUES]) {
-        if (!this.#seen.has(stream)) await this.#prepare(ask, stream);
+        if (!this.#seen.has(stream)) await this.#prepare(send, stream);
       }
-      const reply = await askApi(ask, infoOf(this.watched));
+      const reply = await askApi(send, streamInfoRequest(this.watched));
       requireLeader(this.watched, reply);
       const { server } = connection;
       return server === undefined
@@ -48,14 +48,14 @@ export class StreamProbe {
     }
   }
 
-  async #prepare(ask: Ask, stream: Stream): Promise<void> {
-    let reply = await askApi(ask, infoOf(stream));
+  async #prepare(send: Ask, stream: Stream): Promise<void> {
+    let reply = await askApi(send, streamInfoRequest(stream));
     const waitedMs = performance.now() - (this.#createdAtMs.get(stream) ?? -Infinity);
     if (reply.error?.err_code === STREAM_NOT_FOUND && waitedMs > CREATION_PAUSE_MS) {
       this.#createdAtMs.set(stream, performance.now());
       const body = configOf(stream, Math.min(this.#urls.size, REPLICAS_MAX));
       const subject = `$JS.API.STREAM.CREATE.${stream.name}`;
-      reply = await askApi(ask, { subject, body, isChange: false });
+      reply = await askApi(send, { subject, body, isChange: false });
       this.#creationError = reply.error;
     } else if (reply.error?.err_code === STREAM_NOT_FOUND) {
       // The last creation error explains why the stream is missing.
@@ -79,12 +79,13 @@ export class StreamProbe {
   }
 }
 
-function infoOf({ name }: Stream): Request {
+function streamInfoRequest({ name }: Stream): Request {
   return { subject: `$JS.API.STREAM.INFO.${name}`, isChange: false };
 }
 
 function requireLeader(stream: Stream, reply: Reply): void {
-  if (reply.error !== undefined || reply.state === undefined) throw errorOf(infoOf(stream), reply);
+  if (reply.error !== undefined || reply.state === undefined)
+    throw errorOf(streamInfoRequest(stream), reply);
   // A standalone server reports no leader.
   if (reply.cluster !== undefined && reply.cluster.leader === undefined) {
     throw new StepError('fail', `the stream ${stream.name} has no leader`);

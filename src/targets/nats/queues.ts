@@ -11,31 +11,31 @@ import { QUEUES, subjectOf } from './streams.ts';
 const SEQUENCE_NOT_FOUND = 10_043;
 const DELETE_FAILED = 10_057;
 
-export async function enqueue(ask: Ask, key: string, element: string): Promise<Attempted> {
-  await publish(ask, { subject: subjectOf(QUEUES, key), body: element });
+export async function enqueue(send: Ask, key: string, element: string): Promise<Attempted> {
+  await publish(send, { subject: subjectOf(QUEUES, key), body: element });
   return done();
 }
 
 /** Tries the next message if another client was faster, until the operation's deadline. */
-export async function dequeue(ask: Ask, key: string): Promise<Attempted> {
+export async function dequeue(send: Ask, key: string): Promise<Attempted> {
   const subject = subjectOf(QUEUES, key);
   for (let seq = 1; ;) {
-    const oldest = await getFromLeader(ask, QUEUES.name, { next_by_subj: subject, seq });
+    const oldest = await getFromLeader(send, QUEUES.name, { next_by_subj: subject, seq });
     if (oldest === undefined) return done(null);
     const request = {
       subject: `$JS.API.STREAM.MSG.DELETE.${QUEUES.name}`,
       body: JSON.stringify({ seq: oldest.sequence, no_erase: true }),
       isChange: true,
     };
-    const reply = await askApi(ask, request);
+    const reply = await askApi(send, request);
     if (reply.success === true) return done(oldest.text);
-    if (!wasGone(reply)) throw errorOf(request, reply);
+    if (!wasAlreadyDeleted(reply)) throw errorOf(request, reply);
     seq = oldest.sequence + 1;
   }
 }
 
 /** Either error means that the leader found no message, so this request deleted nothing. */
-function wasGone({ error }: Reply): boolean {
+function wasAlreadyDeleted({ error }: Reply): boolean {
   if (error?.err_code === SEQUENCE_NOT_FOUND) return true;
   return error?.err_code === DELETE_FAILED && error.description === 'no message found';
 }

@@ -14,13 +14,15 @@ const random = makeRandom(name);
 const store = new Store(rules, random, () => setTimeout(random.integer(1, 3)));
 const sessions = new WeakMap<object, Session>();
 
-async function answer(request: IncomingMessage): Promise<readonly [status: number, body: object]> {
+async function handleRequest(
+  request: IncomingMessage,
+): Promise<readonly [status: number, body: object]> {
   if (request.url !== '/txn') return [request.url === '/status' ? 200 : 404, {}];
   const session = sessions.get(request.socket) ?? { revision: 0 };
   sessions.set(request.socket, session);
   try {
-    const told = await store.transact((await json(request)) as Transaction, session);
-    return told === undefined ? [409, { error: 'aborted', definite: true }] : [200, told];
+    const result = await store.transact((await json(request)) as Transaction, session);
+    return result === undefined ? [409, { error: 'aborted', definite: true }] : [200, result];
   } catch (error) {
     return [400, { error: String(error) }];
   }
@@ -28,7 +30,7 @@ async function answer(request: IncomingMessage): Promise<readonly [status: numbe
 
 // A session lasts as long as its connection, so idle connections stay open.
 createServer({ keepAliveTimeout: 0 }, (request, response) => {
-  void answer(request).then(([status, body]) => {
+  void handleRequest(request).then(([status, body]) => {
     response.statusCode = status;
     return response.end(JSON.stringify(body));
   });

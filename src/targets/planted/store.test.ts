@@ -10,9 +10,9 @@ import { PLANTED_STORES } from './stores.ts';
 import { linesOf, recordPlanted } from '../../dev/testing/record-planted.ts';
 
 const WORKLOADS = ['list-append', 'rw-transactions', 'long-fork', 'write-skew'];
-const BROKEN = [...PLANTED_STORES.values()].filter(({ anomaly }) => anomaly !== undefined);
+const BUGGY_STORES = [...PLANTED_STORES.values()].filter(({ anomaly }) => anomaly !== undefined);
 
-async function judged(
+async function runAndCheck(
   run: Parameters<typeof recordPlanted>[0],
   level: IsolationLevel,
 ): Promise<IsolationResult> {
@@ -25,13 +25,15 @@ async function judged(
   return result;
 }
 
-test.each(BROKEN)(
+test.each(BUGGY_STORES)(
   'the planted store $name violates $promises with the anomaly $anomaly',
   async (store) => {
     const { name, workload, promises, anomaly } = store;
     for (const seed of ['1', '2']) {
-      const { anomalies } = await judged({ store: name, workload, seed }, promises);
-      expect(anomalies.filter((its) => !its.isAllowed).map((its) => its.name)).toContain(anomaly);
+      const { anomalies } = await runAndCheck({ store: name, workload, seed }, promises);
+      expect(anomalies.filter((item) => !item.isAllowed).map((item) => item.name)).toContain(
+        anomaly,
+      );
     }
   },
 );
@@ -46,9 +48,9 @@ test.each([
   ['txn-g1c', 'read-uncommitted'],
 ] as const)('the planted store %s satisfies %s under every workload', async (store, level) => {
   for (const workload of WORKLOADS) {
-    const { valid, completed, anomalies } = await judged({ store, workload }, level);
+    const { valid, completed, anomalies } = await runAndCheck({ store, workload }, level);
     expect(
-      anomalies.filter((its) => !its.isAllowed),
+      anomalies.filter((item) => !item.isAllowed),
       workload,
     ).toEqual([]);
     expect(valid, workload).toBe(true);

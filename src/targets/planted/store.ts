@@ -7,9 +7,9 @@ import { operate } from '../../raft/kv/values.ts';
 import type { Rules } from './rules.ts';
 
 /** The number of revisions by which a replica lags. */
-const LAG = 5;
+const REPLICA_LAG = 5;
 /** The probability of an abort or a repeated append, if the rules enable them. */
-const MISHAP_SHARE = 0.2;
+const MISBEHAVIOUR_PROBABILITY = 0.2;
 
 /** The state of one client connection. */
 export interface Session {
@@ -18,7 +18,7 @@ export interface Session {
 }
 
 /** A transaction in progress. */
-interface Attempt {
+interface RunningTransaction {
   /** Returns the version of a key that the transaction reads. */
   readonly view: (key: string) => Version;
   /** The first version of each key that the transaction read. */
@@ -36,8 +36,8 @@ export class Store {
   readonly #rules: Rules;
   readonly #random: Random;
   readonly #pause: () => Promise<unknown>;
-  readonly #versions = new Versions();
-  readonly #cache = new Versions();
+  readonly #versions = new VersionStore();
+  readonly #cache = new VersionStore();
   /** For each key, resolves when the last transaction that requested its lock has ended. */
   readonly #locks = new Map<string, Promise<void>>();
 
@@ -54,16 +54,21 @@ export class Store {
     using _locks = await this.#lock(success);
     const isReadOnly = success.every(({ type }) => type === 'get');
     const view = this.#viewOf(isReadOnly ? this.#rules.replica : 'none', session);
-    const attempt: Attempt = { view, seen: new Map(), firstWritten: new Map(), written: new Map() };
+    const attempt: RunningTransaction = {
+      view,
+      seen: new Map(),
+      firstWritten: new Map(),
+      written: new Map(),
+    };
     if (compares.some(({ key, value }) => this.#read(attempt, key) !== value)) {
       return { applied: false, value: [] };
     }
-    const answers: Value[] = [];
+    const responses: Value[] = [];
     for (const operation of success) {
-      if (operation.type === 'get') answers.push(this.#read(attempt, operation.key));
+      if (operation.type === 'get') responses.push(this.#read(attempt, operation.key));
       else {
         this.#write(attempt, operation);
-        answers.push(null);
+        responses.push(null);
       }
       await this.#pause();
     }
@@ -71,7 +76,7 @@ export class Store {
       if (!this.#commit(attempt)) return undefined;
       session.revision = this.#versions.revision;
     }
-    return { applied: true, value: answers };
+    return { applied: true, value: responses };
   }
 
   /** Requests all locks at once, so transactions cannot deadlock. */
@@ -86,30 +91,33 @@ export class Store {
     return { [Symbol.dispose]: resolve };
   }
 
-  #viewOf(replica: Rules['replica'], session: Session): Attempt['view'] {
+  #viewOf(replica: Rules['replica'], session: Session): RunningTransaction['view'] {
     const versions = this.#versions;
     const { revision } = versions;
     switch (replica) {
       case 'none':
         return (key) => versions.at(key, this.#rules.reads === 'snapshot' ? revision : Infinity);
       case 'lagging':
-        return (key) => versions.at(key, revision - LAG);
+        return (key) => versions.at(key, revision - REPLICA_LAG);
       case 'lagging-in-session':
-        session.revision = Math.max(session.revision, revision - LAG);
+        session.revision = Math.max(session.revision, revision - REPLICA_LAG);
         return (key) => versions.at(key, session.revision);
       case 'first-writes':
         return (key) => this.#cache.at(key, revision);
       case 'two-sites': {
         const site = this.#random.integer(0, 1);
         return (key) =>
-          versions.at(key, key.charCodeAt(key.length - 1) % 2 === site ? revision : revision - LAG);
+          versions.at(
+            key,
+            key.charCodeAt(key.length - 1) % 2 === site ? revision : revision - REPLICA_LAG,
+          );
       }
       default:
         return assertNever(replica);
     }
   }
 
-  #read(attempt: Attempt, key: string, isForWrite = false): Value {
+  #read(attempt: RunningTransaction, key: string, isForWrite = false): Value {
     const { writes, seesOwnWrites, remembersReads } = this.#rules;
     const own = attempt.written.get(key);
     if (own !== undefined && writes === 'at-commit' && (seesOwnWrites || isForWrite)) return own;
@@ -118,21 +126,21 @@ export class Store {
     return version.value;
   }
 
-  #write(attempt: Attempt, operation: Operation): void {
+  #write(attempt: RunningTransaction, operation: Operation): void {
     const { key } = operation;
     let value = this.#read(attempt, key, true);
-    const cell = { read: () => value, write: (_: string, next: Value) => (value = next) };
-    operate(cell, operation);
-    if (this.#rules.repeatsAppends && this.#isMishap()) operate(cell, operation);
+    const register = { read: () => value, write: (_: string, next: Value) => (value = next) };
+    operate(register, operation);
+    if (this.#rules.repeatsAppends && this.#shouldMisbehave()) operate(register, operation);
     if (!attempt.written.has(key)) attempt.firstWritten.set(key, value);
     attempt.written.set(key, value);
     if (this.#rules.writes === 'in-place') this.#versions.install([[key, value]]);
   }
 
-  #commit({ seen, written, firstWritten }: Attempt): boolean {
+  #commit({ seen, written, firstWritten }: RunningTransaction): boolean {
     const { aborts, validates, writes } = this.#rules;
     const overwritten = [...seen].filter(([key]) => written.has(key));
-    if (aborts !== 'never' && this.#isMishap()) {
+    if (aborts !== 'never' && this.#shouldMisbehave()) {
       if (aborts === 'with-rollback') {
         this.#versions.install(overwritten.map(([key, { value }]) => [key, value]));
       }
@@ -145,8 +153,8 @@ export class Store {
     return true;
   }
 
-  #isMishap(): boolean {
-    return this.#random.float() < MISHAP_SHARE;
+  #shouldMisbehave(): boolean {
+    return this.#random.float() < MISBEHAVIOUR_PROBABILITY;
   }
 }
 
@@ -159,14 +167,14 @@ interface Version {
 const ABSENT: Version = { value: null, revision: 0 };
 
 /** A multi-version store of every value that each key has had. */
-class Versions {
+class VersionStore {
   readonly #byKey = new Map<string, Version[]>();
   /** The newest revision, which each `install` increments. */
   revision = 0;
 
   /** Returns a key's version at a revision, by default the newest. */
   at(key: string, revision: number = Infinity): Version {
-    return this.#byKey.get(key)?.findLast((its) => its.revision <= revision) ?? ABSENT;
+    return this.#byKey.get(key)?.findLast((item) => item.revision <= revision) ?? ABSENT;
   }
 
   /** Makes these values visible atomically, as a new revision. */

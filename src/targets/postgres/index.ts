@@ -20,7 +20,7 @@ export const COMMON: Pick<SqlSystem, 'wire' | 'levels' | 'documented' | 'prepare
   {
     wire: POSTGRES_WIRE,
     levels: ['read-committed', 'repeatable-read', 'serializable'],
-    documented: ({ isolation }) => ({ isolation: meaningOf(isolation) }),
+    documented: ({ isolation }) => ({ isolation: toIsolationLevel(isolation) }),
     prepare: (query, { isolation }) => setLevel(query, isolation),
     // The packager's name follows the version: `15.18 (Debian 15.18-0+deb12u1)`.
     readVersion: async (query) => (await query('SHOW server_version')).value?.split(' ')[0],
@@ -41,14 +41,14 @@ export function makePostgresTarget(): Target {
     name: 'postgres',
     portDefault: 5432,
     choices: { replication: ['async', 'sync', 'apply'] },
-    documented(tunables, deployment) {
+    documented(config, deployment) {
       const weaknesses = durabilityWeaknesses(deployment.servers);
       return deployment.nodes === 1
-        ? { ...COMMON.documented(tunables, deployment), weaknesses }
-        : { ...withStandbys(tunables), weaknesses: [COMMIT_ORDER, ...weaknesses] };
+        ? { ...COMMON.documented(config, deployment), weaknesses }
+        : { ...guaranteeWithStandbys(config), weaknesses: [COMMIT_ORDER, ...weaknesses] };
     },
     prepare: async (query, { isolation }) =>
-      setLevel(query, (await isStandby(query)) ? onStandby(isolation) : isolation),
+      setLevel(query, (await isStandby(query)) ? levelOnStandby(isolation) : isolation),
     readSettings: readDurability,
     answersAlone: ({ replication }) => replication === 'async',
     isStandby,
@@ -94,22 +94,22 @@ export function makeYugabyteTarget(): Target {
 }
 
 /** Repeatable read is snapshot isolation (PostgreSQL's manual, §13.2.2), also in CockroachDB and YugabyteDB. */
-function meaningOf(level: SqlLevel): IsolationLevel {
+function toIsolationLevel(level: SqlLevel): IsolationLevel {
   return level === 'repeatable-read' ? 'snapshot-isolation' : level;
 }
 
 /** A hot standby refuses serializable transactions (PostgreSQL's manual, "Hot Standby", "Caveats"). */
-function onStandby(level: SqlLevel): SqlLevel {
+function levelOnStandby(level: SqlLevel): SqlLevel {
   return level === 'serializable' ? 'repeatable-read' : level;
 }
 
-function withStandbys(tunables: Tunables): Documented {
+function guaranteeWithStandbys(config: Tunables): Documented {
   return {
-    isolation: meaningOf(onStandby(tunables.isolation)),
+    isolation: toIsolationLevel(levelOnStandby(config.isolation)),
     weaker: {
       allows: ['stale-read'],
       note:
-        tunables['replication'] === 'apply'
+        config['replication'] === 'apply'
           ? 'a standby may expose a write before the primary and other standbys do'
           : 'a standby serves reads from the WAL that it has replayed so far',
     },

@@ -7,7 +7,7 @@ import type { Place } from '../relay/tcp.ts';
 import { requireServer } from '../sql/program.ts';
 import { OWN_NAME, type Tunables } from '../sql/settings.ts';
 
-const KEEPER = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
+const WRAPPER_PATH = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
 
 /** The options of every server that Gong starts. */
 export const SERVER_OPTIONS = {
@@ -52,31 +52,31 @@ export interface KeptPostgres {
 }
 
 /** Returns the command of a node on this machine. */
-export function localNode(request: LaunchRequest, tunables: Tunables): LaunchSpec {
-  const node = nodeOf(request, tunables);
+export function localNode(request: LaunchRequest, config: Tunables): LaunchSpec {
+  const node = describeNode(request, config);
   const { file, env, root } = requireServer('postgres', request.version);
   // PATH often has links to only some of the programs.
   const folder = path.dirname(root === undefined ? realpathSync(file) : file);
-  const kept: KeptPostgres = { ...node, programs: { folder, env, root }, user: 'nobody' };
+  const launch: KeptPostgres = { ...node, programs: { folder, env, root }, user: 'nobody' };
   // Each backend calls setsid, which detaches it from the process group.
   return {
     command: process.execPath,
-    args: [KEEPER, JSON.stringify(kept)],
+    args: [WRAPPER_PATH, JSON.stringify(launch)],
     env: {},
     hasDetachedChildren: true,
   };
 }
 
 /** Returns the command of a node in the `postgres` image. */
-export function containerNode(request: LaunchRequest, tunables: Tunables): LaunchSpec {
+export function containerNode(request: LaunchRequest, config: Tunables): LaunchSpec {
   const programs = { folder: '', env: {} };
-  const kept: KeptPostgres = { ...nodeOf(request, tunables), programs, user: 'postgres' };
-  return { command: 'node', args: ['/gong/postgres-keeper.mjs', JSON.stringify(kept)], env: {} };
+  const launch: KeptPostgres = { ...describeNode(request, config), programs, user: 'postgres' };
+  return { command: 'node', args: ['/gong/postgres-keeper.mjs', JSON.stringify(launch)], env: {} };
 }
 
-function nodeOf(
+function describeNode(
   request: LaunchRequest,
-  tunables: Tunables,
+  config: Tunables,
 ): Omit<KeptPostgres, 'programs' | 'user'> {
   const { node, dataDir, host, clientPort, peerPort, peers, initial } = request;
   const link = peers.find(({ id }) => id === initial[0]);
@@ -90,7 +90,7 @@ function nodeOf(
     wal_retrieve_retry_interval: '200ms',
     hot_standby_feedback: 'on',
     ...(primary === undefined
-      ? commitOptions(tunables['replication'], initial.length - 1)
+      ? commitOptions(config['replication'], initial.length - 1)
       : { primary_conninfo: primary }),
   };
   return {

@@ -36,23 +36,23 @@ export async function accessFor(user: string, programs: Programs, home: string):
   const descriptors = [openSync(home, 'r')];
   chownSync(home, uid, gid);
   return {
-    programs: await reachable(programs),
+    programs: await copyToAccessiblePath(programs),
     home: '/proc/self/fd/3',
     options: { uid, gid, descriptors },
   };
 }
 
 /** Copies the programs, which locate their files by real path and cannot use a descriptor. */
-async function reachable(programs: Programs): Promise<Programs> {
+async function copyToAccessiblePath(programs: Programs): Promise<Programs> {
   const { root, folder, env, moreFolders = [] } = programs;
   if (root === undefined) return programs;
   // TMPDIR may be private too, so use /tmp.
   const copy = mkdtempSync('/tmp/gong-postgres-');
   await removeAtEnd(copy);
-  const parts = ['lib', 'usr/lib', 'usr/share/postgresql', ...moreFolders].filter((part) =>
-    existsSync(path.join(root, part)),
+  const directories = ['lib', 'usr/lib', 'usr/share/postgresql', ...moreFolders].filter(
+    (directory) => existsSync(path.join(root, directory)),
   );
-  const args = ['--archive', '--parents', ...parts, copy];
+  const args = ['--archive', '--parents', ...directories, copy];
   // Hard links cost nothing, but work only within one file system.
   if (spawnSync('cp', ['--link', ...args], { cwd: root }).status !== 0) {
     execFileSync('cp', ['--remove-destination', ...args], { cwd: root });

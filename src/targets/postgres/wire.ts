@@ -9,7 +9,7 @@ import { type ErrorKind, type LogIn, TABLE, type Wire } from '../sql/wire.ts';
  * 57014 (shutdown or cancellation, possibly while a finished commit waits for a standby).
  * YugabyteDB's 40001 can be ambiguous too: see `isYugabyteOutcomeUnknown`.
  */
-const KINDS: ReadonlyMap<string, ErrorKind> = new Map([
+const ERROR_KINDS: ReadonlyMap<string, ErrorKind> = new Map([
   ['40001', 'aborted'], // Serialization failure: the server rolled back.
   ['40P01', 'aborted'], // Deadlock: the server rolled back.
   ['55P03', 'aborted'], // The statement did not get its lock.
@@ -34,13 +34,13 @@ export const POSTGRES_WIRE: Wire = {
   createTable: `CREATE TABLE IF NOT EXISTS ${TABLE} (k TEXT PRIMARY KEY, v TEXT NOT NULL)`,
   upsert: `${INSERT} excluded.v`,
   append: `${INSERT} ${TABLE}.v || excluded.v`,
-  loadDriver: () => (driver ??= import('pg').then((pg) => logInBy(pg.Client))),
+  loadDriver: () => (driver ??= import('pg').then((pg) => createLogIn(pg.Client))),
   errorOf(error) {
     if (error === NO_PASSWORD) return { code: '28P01', kind: 'denied' };
     // Socket errors also have a code, but no severity.
     if (!(error instanceof Error && 'severity' in error && 'code' in error)) return undefined;
     const code = String(error.code);
-    const kind = KINDS.get(code) ?? 'other';
+    const kind = ERROR_KINDS.get(code) ?? 'other';
     // FATAL can end the session at any point, so it does not prove a rollback.
     return { code, kind: kind === 'aborted' && error.severity === 'FATAL' ? 'other' : kind };
   },
@@ -57,7 +57,7 @@ export function isYugabyteOutcomeUnknown(error: unknown): boolean {
   return /expired|unknown transaction/i.test(`${error.message} ${detail}`);
 }
 
-function logInBy(Driver: typeof Client): LogIn {
+function createLogIn(Driver: typeof Client): LogIn {
   return async (socket, { hasTls, password, ...to }) => {
     const client = new Driver({
       ...to,

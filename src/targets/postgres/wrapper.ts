@@ -10,10 +10,10 @@ import { accessFor } from './other-user.ts';
 import { releaseSharedMemory } from './shared-memory.ts';
 
 // Gong generated this argument, so it needs no validation.
-const kept = JSON.parse(process.argv[2] ?? '') as KeptPostgres;
-const home = path.join(kept.dataDir, 'postgres');
+const launch = JSON.parse(process.argv[2] ?? '') as KeptPostgres;
+const home = path.join(launch.dataDir, 'postgres');
 mkdirSync(home, { recursive: true });
-const access = await accessFor(kept.user, kept.programs, home);
+const access = await accessFor(launch.user, launch.programs, home);
 // PGPORT, PGSSLMODE and the like are meant for the user's own servers.
 const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith('PG'));
 const steps = new Steps({
@@ -28,18 +28,18 @@ const [data, draft] = [path.join(home, 'data'), path.join(home, 'draft')];
 const inDraft = ['-D', path.join(access.home, 'draft')];
 const lockFile = path.join(data, 'postmaster.pid');
 
-await relay(kept.behindLinks, () => open(kept.server));
+await relay(launch.behindLinks, () => open(launch.server));
 if (!existsSync(data)) {
   // Use a draft directory, so that a node that is killed meanwhile starts over.
   rmSync(draft, { recursive: true, force: true });
-  await (kept.primary === undefined ? createPrimary() : copyPrimary(kept.primary));
+  await (launch.primary === undefined ? createPrimary() : copyPrimary(launch.primary));
   renameSync(draft, data);
 }
 // The previous server has exited, but its pid may now belong to a zombie or another process.
 rmSync(lockFile, { force: true });
 void releaseSharedMemory(lockFile, access);
 process.exit(
-  await steps.run(program('postgres'), ['-D', path.join(access.home, 'data'), ...kept.args]),
+  await steps.run(program('postgres'), ['-D', path.join(access.home, 'data'), ...launch.args]),
 );
 
 /** Only an unprivileged user may log in, because a superuser could run commands on this machine. */

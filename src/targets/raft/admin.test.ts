@@ -8,22 +8,22 @@ import { makeRaftTarget } from './index.ts';
 import { raftAdmin } from './admin.ts';
 
 /** A generous timeout for requests that are expected to finish. */
-const IN_TIME = 60 * SECOND;
+const GENEROUS_TIMEOUT_NS = 60 * SECOND;
 
-interface Asked {
+interface RecordedRequest {
   readonly method: string | undefined;
   readonly url: string | undefined;
   readonly body: string;
 }
 
 /** Starts a server with a fixed response. With `undefined`, it drops the connection. */
-async function answering(status: number, answer: unknown) {
-  const asked: Asked[] = [];
+async function startFakeNode(status: number, result: unknown) {
+  const requests: RecordedRequest[] = [];
   const server = createServer((request, response) => {
     void text(request).then((body): void => {
-      asked.push({ method: request.method, url: request.url, body });
-      if (answer === undefined) return void request.socket.destroy();
-      response.writeHead(status).end(typeof answer === 'string' ? answer : JSON.stringify(answer));
+      requests.push({ method: request.method, url: request.url, body });
+      if (result === undefined) return void request.socket.destroy();
+      response.writeHead(status).end(typeof result === 'string' ? result : JSON.stringify(result));
     });
   });
   server.listen(0, '127.0.0.1');
@@ -34,26 +34,29 @@ async function answering(status: number, answer: unknown) {
   });
   const address = server.address();
   const port = typeof address === 'object' ? address?.port : 0;
-  return { url: `http://127.0.0.1:${port}`, asked };
+  return { url: `http://127.0.0.1:${port}`, requests };
 }
 
 const names = (...all: readonly string[]) => all.map(nodeId);
 
 test('the Raft admin client reads the members from /cluster/members', async () => {
-  const said = { voters: ['n1', 'n6'], outgoing: ['n1', 'n2'], learners: ['n7'] };
-  const { url, asked } = await answering(200, { ...said, term: 4, servedBy: 'n1' });
-  expect(await raftAdmin.members(url, IN_TIME)).toEqual({ ...said, isCommitted: true });
-  expect(asked).toEqual([{ method: 'GET', url: '/cluster/members', body: '' }]);
+  const members = { voters: ['n1', 'n6'], outgoing: ['n1', 'n2'], learners: ['n7'] };
+  const { url, requests } = await startFakeNode(200, { ...members, term: 4, servedBy: 'n1' });
+  expect(await raftAdmin.members(url, GENEROUS_TIMEOUT_NS)).toEqual({
+    ...members,
+    isCommitted: true,
+  });
+  expect(requests).toEqual([{ method: 'GET', url: '/cluster/members', body: '' }]);
 });
 
 test('an uncommitted membership is reported as not committed', async () => {
-  const { url } = await answering(200, {
+  const { url } = await startFakeNode(200, {
     voters: ['n1'],
     outgoing: [],
     learners: [],
     committed: false,
   });
-  expect(await raftAdmin.members(url, IN_TIME)).toMatchObject({ isCommitted: false });
+  expect(await raftAdmin.members(url, GENEROUS_TIMEOUT_NS)).toMatchObject({ isCommitted: false });
 });
 
 test.each([
@@ -62,25 +65,29 @@ test.each([
   ['a voter name that is not a string', 200, { voters: [1], outgoing: [], learners: [] }],
   ['an error status', 503, { voters: [], outgoing: [], learners: [] }],
   ['a dropped connection', 200, undefined],
-])('the member list is undefined after %s', async (_, status, answer) => {
-  const { url } = await answering(status, answer);
-  expect(await raftAdmin.members(url, IN_TIME)).toBeUndefined();
+])('the member list is undefined after %s', async (_, status, result) => {
+  const { url } = await startFakeNode(status, result);
+  expect(await raftAdmin.members(url, GENEROUS_TIMEOUT_NS)).toBeUndefined();
 });
 
 test('membership changes and leadership transfers identify nodes by name', async () => {
-  const { url, asked } = await answering(200, {});
-  expect(await raftAdmin.changeMembers(url, names('n1', 'n6'), IN_TIME)).toEqual({ type: 'done' });
-  expect(await raftAdmin.transferLeadership(url, nodeId('n3'), IN_TIME)).toEqual({ type: 'done' });
-  expect(asked).toEqual([
+  const { url, requests } = await startFakeNode(200, {});
+  expect(await raftAdmin.changeMembers(url, names('n1', 'n6'), GENEROUS_TIMEOUT_NS)).toEqual({
+    type: 'done',
+  });
+  expect(await raftAdmin.transferLeadership(url, nodeId('n3'), GENEROUS_TIMEOUT_NS)).toEqual({
+    type: 'done',
+  });
+  expect(requests).toEqual([
     { method: 'POST', url: '/cluster/members', body: '{"voters":["n1","n6"]}' },
     { method: 'POST', url: '/cluster/transfer', body: '{"to":"n3"}' },
   ]);
 });
 
 test('an admin error counts as refused only if the node marks it as definite', async () => {
-  const outcome = async (status: number, answer: unknown) => {
-    const { url } = await answering(status, answer);
-    return raftAdmin.changeMembers(url, names('n1'), IN_TIME);
+  const outcome = async (status: number, result: unknown) => {
+    const { url } = await startFakeNode(status, result);
+    return raftAdmin.changeMembers(url, names('n1'), GENEROUS_TIMEOUT_NS);
   };
   const error = 'another change is under way';
   expect(await outcome(503, { error, definite: true })).toEqual({
@@ -93,7 +100,11 @@ test('an admin error counts as refused only if the node marks it as definite', a
 });
 
 test('an admin request to a closed port counts as refused', async () => {
-  const outcome = await raftAdmin.transferLeadership('http://127.0.0.1:9', nodeId('n1'), IN_TIME);
+  const outcome = await raftAdmin.transferLeadership(
+    'http://127.0.0.1:9',
+    nodeId('n1'),
+    GENEROUS_TIMEOUT_NS,
+  );
   expect(outcome).toMatchObject({ type: 'refused' });
 });
 

@@ -6,7 +6,7 @@ import { parseJsonObject, parseMembers } from '../responses.ts';
 /** Admin operations of the reference node, through `/cluster/members` and `/cluster/transfer`. */
 export const raftAdmin: Required<TargetAdmin> = {
   async members(url, timeoutNs) {
-    const result = await once(url, { method: 'GET', path: '/cluster/members' }, timeoutNs);
+    const result = await exchangeOnce(url, { method: 'GET', path: '/cluster/members' }, timeoutNs);
     if (result.type !== 'answer' || result.status !== 200) return undefined;
     const fields = parseJsonObject(result.body) ?? {};
     const members = parseMembers(fields);
@@ -14,27 +14,31 @@ export const raftAdmin: Required<TargetAdmin> = {
   },
   // Nodes know all addresses from the start, so a change needs only the voters' names.
   changeMembers: (url, voters, timeoutNs) =>
-    ask(url, { path: '/cluster/members', body: { voters } }, timeoutNs),
+    postAdminRequest(url, { path: '/cluster/members', body: { voters } }, timeoutNs),
   transferLeadership: (url, to, timeoutNs) =>
-    ask(url, { path: '/cluster/transfer', body: { to } }, timeoutNs),
+    postAdminRequest(url, { path: '/cluster/transfer', body: { to } }, timeoutNs),
 };
 
-async function ask(
+async function postAdminRequest(
   url: string,
   { path, body }: { readonly path: string; readonly body: object },
   timeoutNs: number,
 ): Promise<AdminOutcome> {
   const request = { method: 'POST', path, body: JSON.stringify(body) } as const;
-  const result = await once(url, request, timeoutNs);
+  const result = await exchangeOnce(url, request, timeoutNs);
   if (result.type === 'never-sent') return { type: 'refused', error: result.error };
   if (result.type === 'maybe-sent') return { type: 'unknown', error: result.error };
   if (result.status === 200) return { type: 'done' };
-  const answer = parseJsonObject(result.body);
-  const error = `${result.status} ${JSON.stringify(answer?.['error'] ?? null)}`;
-  return { type: answer?.['definite'] === true ? 'refused' : 'unknown', error };
+  const response = parseJsonObject(result.body);
+  const error = `${result.status} ${JSON.stringify(response?.['error'] ?? null)}`;
+  return { type: response?.['definite'] === true ? 'refused' : 'unknown', error };
 }
 
-async function once(url: string, request: HttpRequest, timeoutNs: number): Promise<Exchange> {
+async function exchangeOnce(
+  url: string,
+  request: HttpRequest,
+  timeoutNs: number,
+): Promise<Exchange> {
   await using connection = new Connection(url);
   return await connection.exchange(request, timeoutNs);
 }

@@ -6,7 +6,7 @@ import { connectTo } from './client.ts';
 
 const SECOND = 1_000_000_000;
 /** A generous timeout for requests that are expected to finish. */
-const IN_TIME = 60 * SECOND;
+const GENEROUS_TIMEOUT_NS = 60 * SECOND;
 const AS_REGISTER = { model: 'cas-register', inSessions: false };
 const READ: Invocation = { f: 'read', key: 'k', value: null };
 const WRITE: Invocation = { f: 'write', key: 'k', value: 5 };
@@ -33,7 +33,7 @@ async function serve(handle: (socket: net.Socket) => void) {
   return { url: `http://127.0.0.1:${port}`, seen, server };
 }
 
-function answering(status: number, body: string) {
+function respondWith(status: number, body: string) {
   return (socket: net.Socket) => {
     socket.on('data', () => {
       socket.write(
@@ -43,7 +43,11 @@ function answering(status: number, body: string) {
   };
 }
 
-async function invoke(url: string, invocation: Invocation, ns = IN_TIME): Promise<Completion> {
+async function invoke(
+  url: string,
+  invocation: Invocation,
+  ns = GENEROUS_TIMEOUT_NS,
+): Promise<Completion> {
   await using client = connectTo(url, { ...AS_REGISTER, readMode: 'linearizable' });
   return await client.invoke(invocation, ns);
 }
@@ -81,13 +85,13 @@ test('a write that times out completes as info and is not retried', async () => 
 
 test('the client reconnects after the server closes an idle connection', async () => {
   const { url, seen } = await serve((socket) => {
-    answering(200, '{"value":"5","applied":true}')(socket);
+    respondWith(200, '{"value":"5","applied":true}')(socket);
     socket.on('data', () => setImmediate(() => socket.end()));
   });
   await using client = connectTo(url, { ...AS_REGISTER, readMode: 'linearizable' });
   const completions: Completion[] = [];
   for (let i = 0; i < 5; i++) {
-    completions.push(await client.invoke(READ, IN_TIME));
+    completions.push(await client.invoke(READ, GENEROUS_TIMEOUT_NS));
   }
   expect(completions[0]).toMatchObject({ type: 'ok', value: 5 });
   // However the close races with the next request, each request is sent at most once.
@@ -99,7 +103,7 @@ test('Raft node responses map to applied, not applied, fail and info completions
   const ok = '{"value":null,"applied":true,"servedBy":"n2","term":7,"appliedIndex":9}';
   const served = { servedBy: 'n2', term: 7, appliedIndex: 9 };
   const at = async (status: number, body: string, invocation: Invocation) => {
-    const { url } = await serve(answering(status, body));
+    const { url } = await serve(respondWith(status, body));
     return invoke(url, invocation);
   };
   expect(await at(200, ok, WRITE)).toEqual({ type: 'ok', value: 5, ...served });
@@ -123,10 +127,10 @@ test('Raft node responses map to applied, not applied, fail and info completions
 });
 
 test('the Raft client escapes keys, sends values as JSON and adds the read mode to reads', async () => {
-  const { url, seen } = await serve(answering(200, '{"value":null,"applied":true}'));
+  const { url, seen } = await serve(respondWith(200, '{"value":null,"applied":true}'));
   await using client = connectTo(url, { ...AS_REGISTER, readMode: 'stale' });
-  await client.invoke({ f: 'write', key: 'a/b ?', value: 'x' }, IN_TIME);
-  await client.invoke({ ...READ, key: 'a/b ?' }, IN_TIME);
+  await client.invoke({ f: 'write', key: 'a/b ?', value: 'x' }, GENEROUS_TIMEOUT_NS);
+  await client.invoke({ ...READ, key: 'a/b ?' }, GENEROUS_TIMEOUT_NS);
   expect(seen[0]).toContain('PUT /kv/a%2Fb%20%3F ');
   expect(seen[0]).toContain(String.raw`{"value":"\"x\""}`);
   expect(seen[1]).toContain('GET /kv/a%2Fb%20%3F?consistency=stale ');

@@ -23,15 +23,18 @@ const CLOCK: Clock = {
 export function connectTo(url: string, { readMode, model, inSessions }: ConnectOptions): Client {
   const connection = new Connection(url);
   const attempt: Attempt = async (call, stamp, deadlineNs) =>
-    attemptedOf(call, await connection.exchange(httpOf(call, { readMode, stamp }), deadlineNs));
+    classifyExchange(
+      call,
+      await connection.exchange(httpOf(call, { readMode, stamp }), deadlineNs),
+    );
   const close = (): Promise<void> => connection[Symbol.asyncDispose]();
   if (inSessions) {
-    const call = (invocation: Invocation): Call => knownCall(model, invocation);
+    const call = (invocation: Invocation): Call => requireCall(model, invocation);
     return new SessionClient({ model, callOf: call, attempt, clock: CLOCK, close });
   }
   return {
     async invoke(invocation, deadlineNs): Promise<Completion> {
-      const ended = await attempt(knownCall(model, invocation), undefined, deadlineNs);
+      const ended = await attempt(requireCall(model, invocation), undefined, deadlineNs);
       return completionAs(model, invocation, ended);
     },
     [Symbol.asyncDispose]: close,
@@ -39,7 +42,7 @@ export function connectTo(url: string, { readMode, model, inSessions }: ConnectO
 }
 
 /** @throws UserError (`usage`, GONG-E054) */
-function knownCall(model: string, invocation: Invocation): Call {
+function requireCall(model: string, invocation: Invocation): Call {
   const call = callOf(model, invocation);
   if (call !== undefined) return call;
   throw unsupportedOperationError(invocation, model, {
@@ -49,38 +52,38 @@ function knownCall(model: string, invocation: Invocation): Call {
   });
 }
 
-function attemptedOf(call: Call, result: Exchange): Attempted {
+function classifyExchange(call: Call, result: Exchange): Attempted {
   if (result.type === 'never-sent') return { type: 'refused', error: result.error };
   if (result.type === 'maybe-sent') return { type: 'unknown', error: result.error };
-  const answer = parseJsonObject(result.body);
-  if (answer === undefined) {
+  const response = parseJsonObject(result.body);
+  if (response === undefined) {
     return {
       type: 'unknown',
       error: `status ${result.status} with a body that is not a JSON object`,
     };
   }
   if (result.status !== 200) {
-    const error = `${result.status} ${JSON.stringify(answer['error'] ?? null)}`;
-    if (answer['definite'] !== true) return { type: 'unknown', error };
-    const reason = REASONS.get(result.status);
+    const error = `${result.status} ${JSON.stringify(response['error'] ?? null)}`;
+    if (response['definite'] !== true) return { type: 'unknown', error };
+    const reason = REJECTION_REASONS.get(result.status);
     return { type: 'refused', error, ...(reason === undefined ? {} : { reason }) };
   }
-  return doneOf(call, answer);
+  return parseSuccess(call, response);
 }
 
 /** The HTTP statuses with which the state machine itself rejects a command. */
-const REASONS: ReadonlyMap<number, 'conflict' | 'session'> = new Map([
+const REJECTION_REASONS: ReadonlyMap<number, 'conflict' | 'session'> = new Map([
   [409, 'conflict'],
   [410, 'session'],
 ]);
 
-function doneOf(call: Call, answer: Readonly<Record<string, unknown>>): Attempted {
-  const { applied, value } = answer;
+function parseSuccess(call: Call, response: Readonly<Record<string, unknown>>): Attempted {
+  const { applied, value } = response;
   if (call.type === 'command' && typeof applied !== 'boolean') {
     return { type: 'unknown', error: 'the response has no "applied" field' };
   }
   if (value === undefined) return { type: 'unknown', error: 'the response has no "value" field' };
-  const served = parseServed(answer);
+  const served = parseServed(response);
   // Any JSON value is passed on, because the checker validates it.
   return { type: 'ok', value: value as Told['value'], applied: applied !== false, served };
 }

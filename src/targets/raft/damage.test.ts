@@ -55,19 +55,19 @@ async function launch(isInContainers: boolean) {
       hasSnapshot = (await files.list()).some(({ path }) => /^snapshot-\d/.test(path));
     }
     await processes.start(n2);
-    await serves(cluster, n2);
+    await waitUntilServing(cluster, n2);
   }
   // The snapshot may just have superseded a WAL segment. Two more sequential writes extend the log
   // past the snapshot, so that the segments damaged later are all needed.
   for (const value of [151, 152]) {
     await write(cluster, value);
-    await hasApplied(cluster, n2);
+    await waitUntilCaughtUp(cluster, n2);
   }
   const log = (node: NodeId): string => readFileSync(join(logDir, `${node}.log`), 'utf8');
   return { cluster, processes, exits, log };
 }
 
-function serves(cluster: Cluster, node: NodeId): Promise<void> {
+function waitUntilServing(cluster: Cluster, node: NodeId): Promise<void> {
   return vi.waitFor(
     async () => expect(await target.probe(cluster.url(node), SECOND)).toBeDefined(),
     { timeout: 30_000, interval: 50 },
@@ -75,7 +75,7 @@ function serves(cluster: Cluster, node: NodeId): Promise<void> {
 }
 
 /** Resolves when the node has applied as much as any other node. */
-function hasApplied(cluster: Cluster, node: NodeId): Promise<void> {
+function waitUntilCaughtUp(cluster: Cluster, node: NodeId): Promise<void> {
   const applied = async (one: NodeId): Promise<number> => {
     const status = await target.probe(cluster.url(one), SECOND);
     return (status !== undefined && 'lastApplied' in status && status.lastApplied) || 0;
@@ -135,7 +135,7 @@ async function refusesOrRepairs(isInContainers: boolean): Promise<void> {
     await vi.waitFor(() => expect(log(n2)).toContain('damaged or missing'), 30_000);
     await write(cluster, 1000);
     await fault[Symbol.asyncDispose]();
-    await serves(cluster, n2);
+    await waitUntilServing(cluster, n2);
   }
   const fault = await damage.damage([n2], 'snapshot');
   expect(fault.looks).toMatchObject([{ done: 'snapshot', answer: 'served' }]);

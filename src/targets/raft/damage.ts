@@ -5,7 +5,7 @@ import { positionOf } from '../../raft/driver/snapshot-format.ts';
 import { batchAt, firstBatchOf } from '../../raft/driver/wal-segments.ts';
 
 /** This many bytes contain a segment's first two batches, unless they are very large. */
-const LOOKED_AT_BYTES = 64 * 1024;
+const SEGMENT_PREFIX_BYTES = 64 * 1024;
 
 interface Segment {
   readonly path: string;
@@ -26,21 +26,21 @@ export async function chooseDamage(
   const all = await files.list();
   switch (kind) {
     case 'bit-flip':
-      return flippedBatch(segmentsIn(all), files);
+      return chooseBatchByte(listSegments(all), files);
     case 'missing-file': {
       // Spare the newest segment, because a node without any log looks like a new node.
-      const [, before] = segmentsIn(all);
+      const [, before] = listSegments(all);
       return before === undefined ? undefined : { path: before.path, isMissing: true };
     }
     case 'snapshot':
-      return flippedSnapshot(all);
+      return chooseSnapshotByte(all);
     default:
       return assertNever(kind);
   }
 }
 
 /** Returns the WAL segments, newest first. */
-function segmentsIn(files: readonly DataFile[]): readonly Segment[] {
+function listSegments(files: readonly DataFile[]): readonly Segment[] {
   return files
     .flatMap(({ path }) => {
       const first = firstBatchOf(path);
@@ -49,12 +49,12 @@ function segmentsIn(files: readonly DataFile[]): readonly Segment[] {
     .toSorted((a, b) => b.first - a.first);
 }
 
-async function flippedBatch(
+async function chooseBatchByte(
   segments: readonly Segment[],
   files: StoredFiles,
 ): Promise<Damage | undefined> {
   for (const { path, first } of segments) {
-    const bytes = await files.read(path, 0, LOOKED_AT_BYTES);
+    const bytes = await files.read(path, 0, SEGMENT_PREFIX_BYTES);
     const batch = batchAt(bytes, 0);
     const next = batch === undefined ? undefined : batchAt(bytes, batch.end);
     if (batch?.number === first && next?.number === first + 1) {
@@ -64,7 +64,7 @@ async function flippedBatch(
   return undefined;
 }
 
-function flippedSnapshot(files: readonly DataFile[]): Damage | undefined {
+function chooseSnapshotByte(files: readonly DataFile[]): Damage | undefined {
   const [newest] = files
     .flatMap(({ path, bytes }) => {
       const index = positionOf(path)?.index;

@@ -6,7 +6,7 @@ import { connectTo } from './client.ts';
 
 const SECOND = 1_000_000_000;
 /** A generous timeout for requests that are expected to finish. */
-const IN_TIME = 60 * SECOND;
+const GENEROUS_TIMEOUT_NS = 60 * SECOND;
 const AS_REGISTER = { model: 'cas-register', inSessions: false };
 const WRITE: Invocation = { f: 'write', key: 'k', value: 5 };
 const READ: Invocation = { f: 'read', key: 'k', value: null };
@@ -23,7 +23,7 @@ function onRequest(act: (socket: net.Socket) => void): (socket: net.Socket) => v
   return (socket) => void socket.on('data', () => act(socket));
 }
 
-async function write(url: string, ns = IN_TIME): Promise<Completion> {
+async function write(url: string, ns = GENEROUS_TIMEOUT_NS): Promise<Completion> {
   await using client = connectTo(url, { ...AS_REGISTER, readMode: 'linearizable' });
   return await client.invoke(WRITE, ns);
 }
@@ -42,8 +42,8 @@ describe.each([
     const { type } = await write(server.url);
     expect(type).not.toBe('ok');
     // `fail` is allowed only if the server received nothing.
-    const isHonest = type === 'info' || server.seen.length === 0;
-    expect(isHonest).toBe(true);
+    const isSound = type === 'info' || server.seen.length === 0;
+    expect(isSound).toBe(true);
     expect(server.accepted()).toBe(1);
   });
 
@@ -58,11 +58,11 @@ describe.each([
       'between chunks that already form a valid body',
       `HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n1c\r\n${OK}\r\n`,
     ],
-  ])('a disconnect %s completes as info, without a retry', async (__, said) => {
+  ])('a disconnect %s completes as info, without a retry', async (__, partialResponse) => {
     const server = await serve(
       onRequest((socket) => {
-        if (said === '') cut(socket);
-        else socket.write(said, () => cut(socket));
+        if (partialResponse === '') cut(socket);
+        else socket.write(partialResponse, () => cut(socket));
       }),
     );
     expect(await write(server.url)).toMatchObject({ type: 'info' });
@@ -77,16 +77,17 @@ describe.each([
       socket.on('data', () => socket.write(answerText(200, OK)));
     });
     await using client = connectTo(server.url, { ...AS_REGISTER, readMode: 'linearizable' });
-    expect(await client.invoke(WRITE, IN_TIME)).toMatchObject({ type: 'ok' });
+    expect(await client.invoke(WRITE, GENEROUS_TIMEOUT_NS)).toMatchObject({ type: 'ok' });
     for (const socket of sockets) cut(socket);
     await server.idle();
     // The client may not have noticed yet, so the next request may use the old connection.
-    const types = [await client.invoke(WRITE, IN_TIME), await client.invoke(WRITE, IN_TIME)].map(
-      ({ type }) => type,
-    );
+    const types = [
+      await client.invoke(WRITE, GENEROUS_TIMEOUT_NS),
+      await client.invoke(WRITE, GENEROUS_TIMEOUT_NS),
+    ].map(({ type }) => type);
     expect(types[1]).toBe('ok');
-    const isArrivalTold = server.seen.length === 2 + (types[0] === 'ok' ? 1 : 0);
-    expect(isArrivalTold).toBe(true);
+    const isCountConsistent = server.seen.length === 2 + (types[0] === 'ok' ? 1 : 0);
+    expect(isCountConsistent).toBe(true);
     expect(server.accepted()).toBe(2);
   });
 });
@@ -103,23 +104,23 @@ test('a response that is complete before the disconnect counts as ok', async () 
   );
   await using client = connectTo(closing.url, { ...AS_REGISTER, readMode: 'linearizable' });
   for (let i = 0; i < 3; i++) {
-    expect(await client.invoke(WRITE, IN_TIME)).toMatchObject({ type: 'ok' });
+    expect(await client.invoke(WRITE, GENEROUS_TIMEOUT_NS)).toMatchObject({ type: 'ok' });
   }
   expect(closing.accepted()).toBe(3);
 });
 
 test('a second response to one request is discarded', async () => {
-  let asked = 0;
+  let requestCount = 0;
   const server = await serve(
     onRequest((socket) => {
-      const fresh = `{"value":"${++asked}"}`;
+      const fresh = `{"value":"${++requestCount}"}`;
       socket.write(answerText(200, fresh) + answerText(200, '{"value":"99"}'));
     }),
   );
   await using client = connectTo(server.url, { ...AS_REGISTER, readMode: 'linearizable' });
   const values: unknown[] = [];
   for (let i = 0; i < 4; i++) {
-    const completion = await client.invoke(READ, IN_TIME);
+    const completion = await client.invoke(READ, GENEROUS_TIMEOUT_NS);
     values.push(completion.type === 'ok' ? completion.value : completion.type);
   }
   expect(values).not.toContain(99);
@@ -128,16 +129,16 @@ test('a second response to one request is discarded', async () => {
 
 test('a surplus response that finishes during the next request is not taken as its response', async () => {
   const surplus = answerText(200, '{"value":"99"}');
-  let asked = 0;
+  let requestCount = 0;
   const server = await serve(
     onRequest((socket) => {
       const [begin, end] = [surplus.slice(0, 14), surplus.slice(14)];
-      socket.write(++asked === 1 ? `${answerText(200, '{"value":"1"}')}${begin}` : end);
+      socket.write(++requestCount === 1 ? `${answerText(200, '{"value":"1"}')}${begin}` : end);
     }),
   );
   await using client = connectTo(server.url, { ...AS_REGISTER, readMode: 'linearizable' });
-  expect(await client.invoke(READ, IN_TIME)).toMatchObject({ type: 'ok', value: 1 });
-  expect(await client.invoke(READ, IN_TIME)).toMatchObject({ type: 'info' });
+  expect(await client.invoke(READ, GENEROUS_TIMEOUT_NS)).toMatchObject({ type: 'ok', value: 1 });
+  expect(await client.invoke(READ, GENEROUS_TIMEOUT_NS)).toMatchObject({ type: 'info' });
 });
 
 test('a response that arrives after the deadline is not used for the next operation', async () => {
@@ -153,7 +154,7 @@ test('a response that arrives after the deadline is not used for the next operat
   );
   await using client = connectTo(server.url, { ...AS_REGISTER, readMode: 'linearizable' });
   expect(await client.invoke(READ, SECOND)).toMatchObject({ type: 'info' });
-  expect(await client.invoke(READ, IN_TIME)).toMatchObject({ type: 'ok', value: 5 });
+  expect(await client.invoke(READ, GENEROUS_TIMEOUT_NS)).toMatchObject({ type: 'ok', value: 5 });
 });
 
 test('the client does not retry after any status, including redirects, 421 and 503', async () => {

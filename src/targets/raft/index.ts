@@ -28,7 +28,7 @@ import { httpOf } from './requests.ts';
 const PRODUCTION_ENTRY = fileURLToPath(new URL('../../raft/node/main.ts', import.meta.url));
 
 /** The version name of this installation's node. Any other version name is a commit. */
-const CURRENT = 'current';
+const CURRENT_VERSION = 'current';
 
 export interface RaftTarget extends Target {
   launch(request: LaunchRequest): LaunchSpec;
@@ -39,17 +39,17 @@ export interface RaftTarget extends Target {
  * Creates the target for the reference Raft node.
  *
  * @param entry - the program to start; the production node unless a defect is requested
- * @param words - extra arguments that precede the standard ones
+ * @param extraArgs - extra arguments that precede the standard ones
  */
 export function makeRaftTarget(
   entry: string = PRODUCTION_ENTRY,
-  words: readonly string[] = [],
+  extraArgs: readonly string[] = [],
 ): RaftTarget {
   /** The bundled node program of each requested commit. */
   const built = new Map<string | undefined, string>();
   const versions: TargetVersions = {
     async prepare(commit, options) {
-      if (commit === CURRENT) return;
+      if (commit === CURRENT_VERSION) return;
       const { programOfCommit } = await import('../install/commit.ts');
       built.set(commit, await programOfCommit({ entry, commit }, options));
     },
@@ -64,10 +64,15 @@ export function makeRaftTarget(
       promises(hasReads(model) ? readMode : 'linearizable'),
     launch: (request) => ({
       command: process.execPath,
-      args: [...RUNTIME_FLAGS, built.get(request.version) ?? entry, ...words, ...argsOf(request)],
+      args: [
+        ...RUNTIME_FLAGS,
+        built.get(request.version) ?? entry,
+        ...extraArgs,
+        ...buildArgs(request),
+      ],
       env: {},
     }),
-    ...(entry === PRODUCTION_ENTRY ? { container: IN_CONTAINER, versions } : {}),
+    ...(entry === PRODUCTION_ENTRY ? { container: CONTAINER_LAUNCH, versions } : {}),
     resolveSettings,
     remarks: (settings) => remarksOn(parseTunables(settings)),
     electionTimeoutNsMax: (settings) => parseTunables(settings).electionTimeout.maxNs,
@@ -87,18 +92,18 @@ const requestOf: TargetRequests['requestOf'] = (invocation, { readMode, model })
 };
 
 /** The raft image contains Node and the bundled production node. */
-const IN_CONTAINER: ContainerLaunch = {
+const CONTAINER_LAUNCH: ContainerLaunch = {
   image: 'raft',
   hasLibcClock: true,
   launch: (request) => ({
     command: 'node',
     // `--insecure` is safe, because only the nodes and this machine are on the cluster's network.
-    args: [...RUNTIME_FLAGS, '/gong/raft.mjs', ...argsOf(request), '--insecure'],
+    args: [...RUNTIME_FLAGS, '/gong/raft.mjs', ...buildArgs(request), '--insecure'],
     env: {},
   }),
 };
 
-function argsOf(request: LaunchRequest): readonly string[] {
+function buildArgs(request: LaunchRequest): readonly string[] {
   return [
     `--id=${request.node}`,
     `--cluster-id=${request.clusterId}`,
@@ -108,19 +113,22 @@ function argsOf(request: LaunchRequest): readonly string[] {
     `--peer-port=${request.peerPort}`,
     '--stop-with-stdin',
     ...request.peers.map(({ id, host, port }) => `--peer=${id}=${host}:${port}`),
-    ...joining(request),
-    ...settingsOf(request).map(([name, value]) => `--set=${name}=${value}`),
+    ...membershipFlags(request),
+    ...settingsToPass(request).map(([name, value]) => `--set=${name}=${value}`),
   ];
 }
 
 /** An older node rejects unknown settings, so an explicit version gets only non-default ones. */
-function settingsOf({ settings, version }: LaunchRequest): readonly (readonly [string, string])[] {
+function settingsToPass({
+  settings,
+  version,
+}: LaunchRequest): readonly (readonly [string, string])[] {
   const defaults = version === undefined ? {} : resolveSettings({});
   return Object.entries(settings).filter(([name, value]) => defaults[name] !== value);
 }
 
 /** Returns the membership flags. Without them, all known peers are initial members. */
-function joining({ node, peers, initial }: LaunchRequest): readonly string[] {
+function membershipFlags({ node, peers, initial }: LaunchRequest): readonly string[] {
   if (initial.length === peers.length + 1) return [];
   return [initial.includes(node) ? `--initial=${initial.join(',')}` : '--join'];
 }

@@ -13,7 +13,7 @@ import { makeRaftTarget } from './index.ts';
 // The timeout allows for a busy machine.
 vi.setConfig({ testTimeout: 120_000 });
 
-const PATIENCE = { timeout: 30_000, interval: 50 };
+const WAIT_OPTIONS = { timeout: 30_000, interval: 50 };
 const target = makeRaftTarget();
 
 test.runIf(hasEngine)(
@@ -30,16 +30,16 @@ test.runIf(hasEngine)(
       uses: new Set(['links', 'clocks']),
     });
 
-    const leaderOf = async (nodes: readonly NodeId[]): Promise<NodeId> => {
+    const waitForLeader = async (nodes: readonly NodeId[]): Promise<NodeId> => {
       return vi.waitFor(async () => {
         const all = await Promise.all(nodes.map((node) => target.probe(cluster.url(node), SECOND)));
         return defined(
           nodes[all.findIndex((one) => one?.role === 'leader')],
           'a node is the leader',
         );
-      }, PATIENCE);
+      }, WAIT_OPTIONS);
     };
-    const ask = async (
+    const invoke = async (
       node: NodeId,
       invocation: Omit<Invocation, 'key'>,
       readMode = 'lease',
@@ -50,17 +50,17 @@ test.runIf(hasEngine)(
     };
     const write = (node: NodeId, value: number): Promise<void> =>
       vi.waitFor(
-        async () => expect(await ask(node, { f: 'write', value })).toMatchObject({ type: 'ok' }),
-        PATIENCE,
+        async () => expect(await invoke(node, { f: 'write', value })).toMatchObject({ type: 'ok' }),
+        WAIT_OPTIONS,
       );
     const read = { f: 'read', value: null };
 
     const old = await vi.waitFor(async () => {
-      const leader = await leaderOf(cluster.nodes);
+      const leader = await waitForLeader(cluster.nodes);
       await write(leader, 1);
-      expect(await ask(leader, read)).toMatchObject({ type: 'ok', value: 1, servedBy: leader });
+      expect(await invoke(leader, read)).toMatchObject({ type: 'ok', value: 1, servedBy: leader });
       return leader;
-    }, PATIENCE);
+    }, WAIT_OPTIONS);
 
     const others = cluster.nodes.filter((node) => node !== old);
     const links = others.flatMap((other) => [
@@ -72,14 +72,14 @@ test.runIf(hasEngine)(
     );
     const clocks = defined(cluster.clocks, 'the cluster was launched with clock faults');
     await using _back = await clocks.jump([old], -3600 * SECOND);
-    await write(await leaderOf(others), 2);
+    await write(await waitForLeader(others), 2);
 
     // The old leader still holds the old value, and would return it if its lease were valid.
-    expect(await ask(old, read, 'stale')).toMatchObject({ type: 'ok', value: 1 });
-    expect(await ask(old, read)).not.toMatchObject({ type: 'ok' });
+    expect(await invoke(old, read, 'stale')).toMatchObject({ type: 'ok', value: 1 });
+    expect(await invoke(old, read)).not.toMatchObject({ type: 'ok' });
     await cut[Symbol.asyncDispose]();
     await vi.waitFor(async () => {
-      expect(await ask(old, read)).toMatchObject({ type: 'ok', value: 2 });
-    }, PATIENCE);
+      expect(await invoke(old, read)).toMatchObject({ type: 'ok', value: 2 });
+    }, WAIT_OPTIONS);
   },
 );

@@ -3,7 +3,7 @@ import type { Json } from '../../../checker/index.ts';
 import { callOf } from '../../raft/client/calls.ts';
 import { httpOf } from './requests.ts';
 
-function asked(model: string, f: string, value: Json = null): string {
+function formatRequest(model: string, f: string, value: Json = null): string {
   const call = callOf(model, { f, key: 'a/b', value });
   if (call === undefined) throw new Error(`${model} does not support ${f}`);
   const { method, path, body } = httpOf(call, { readMode: 'stale', stamp: undefined });
@@ -39,7 +39,7 @@ test.each<[string, string, Json, string]>([
 ])(
   'the %s operation %s with value %j maps to the expected HTTP request',
   (model, f, value, request) => {
-    expect(asked(model, f, value)).toBe(request);
+    expect(formatRequest(model, f, value)).toBe(request);
   },
 );
 

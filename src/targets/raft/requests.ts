@@ -6,7 +6,7 @@ import type { SessionStamp } from '../../raft/client/session-client.ts';
 type Command = Extract<Call, { type: 'command' }>['command'];
 
 /** The first path segment for reads of each kind of object. */
-const PLACES = { value: 'kv', set: 'set', queue: 'queue', lock: 'lock' } as const;
+const READ_ROUTES = { value: 'kv', set: 'set', queue: 'queue', lock: 'lock' } as const;
 
 /** Converts a call to a request of the node's HTTP API. */
 export function httpOf(
@@ -14,7 +14,7 @@ export function httpOf(
   { readMode, stamp }: { readonly readMode: string; readonly stamp: SessionStamp | undefined },
 ): HttpRequest {
   if (call.type === 'read') {
-    const path = `/${PLACES[call.of]}/${encodeURIComponent(call.key)}?consistency=${readMode}`;
+    const path = `/${READ_ROUTES[call.of]}/${encodeURIComponent(call.key)}?consistency=${readMode}`;
     return { method: 'GET', path };
   }
   const request = commandRequest(call.command);
@@ -27,39 +27,43 @@ export function httpOf(
 function commandRequest(command: Command): HttpRequest {
   switch (command.type) {
     case 'put':
-      return { method: 'PUT', path: pathOf('kv', command.key), ...body({ value: command.value }) };
+      return {
+        method: 'PUT',
+        path: buildPath('kv', command.key),
+        ...body({ value: command.value }),
+      };
     case 'delete':
-      return { method: 'DELETE', path: pathOf('kv', command.key) };
+      return { method: 'DELETE', path: buildPath('kv', command.key) };
     case 'cas':
-      return post(pathOf('kv', command.key, 'cas'), { from: command.from, to: command.to });
+      return post(buildPath('kv', command.key, 'cas'), { from: command.from, to: command.to });
     case 'incr':
-      return post(pathOf('kv', command.key, 'incr'), { by: command.by });
+      return post(buildPath('kv', command.key, 'incr'), { by: command.by });
     case 'append':
-      return post(pathOf('kv', command.key, 'append'), { value: command.value });
+      return post(buildPath('kv', command.key, 'append'), { value: command.value });
     case 'txn': {
       const { compares, success, failure } = command;
       return post('/txn', { compares, success, failure });
     }
     case 'set-add':
-      return post(pathOf('set', command.key), { add: command.element });
+      return post(buildPath('set', command.key), { add: command.element });
     case 'set-remove':
-      return post(pathOf('set', command.key), { remove: command.element });
+      return post(buildPath('set', command.key), { remove: command.element });
     case 'enqueue':
-      return post(pathOf('queue', command.key, 'enqueue'), { value: command.element });
+      return post(buildPath('queue', command.key, 'enqueue'), { value: command.element });
     case 'dequeue':
-      return { method: 'POST', path: pathOf('queue', command.key, 'dequeue') };
+      return { method: 'POST', path: buildPath('queue', command.key, 'dequeue') };
     case 'acquire':
-      return post(pathOf('lock', command.key, 'acquire'), {
+      return post(buildPath('lock', command.key, 'acquire'), {
         owner: command.owner,
         ttlMs: command.ttlMs,
       });
     case 'renew':
-      return post(pathOf('lock', command.key, 'renew'), {
+      return post(buildPath('lock', command.key, 'renew'), {
         token: command.token,
         ttlMs: command.ttlMs,
       });
     case 'release':
-      return post(pathOf('lock', command.key, 'release'), { token: command.token });
+      return post(buildPath('lock', command.key, 'release'), { token: command.token });
     case 'open-session':
       return { method: 'POST', path: '/sessions' };
     case 'keep-session':
@@ -71,8 +75,8 @@ function commandRequest(command: Command): HttpRequest {
   }
 }
 
-function pathOf(place: string, key: string, change?: string): string {
-  return `/${place}/${encodeURIComponent(key)}${change === undefined ? '' : `/${change}`}`;
+function buildPath(route: string, key: string, change?: string): string {
+  return `/${route}/${encodeURIComponent(key)}${change === undefined ? '' : `/${change}`}`;
 }
 
 function post(path: string, fields: object): HttpRequest {

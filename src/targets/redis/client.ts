@@ -26,9 +26,12 @@ export function connectTo(
         throw unsupportedOperationError(invocation, model, TARGET);
       const isCompared = call.type === 'command' && call.command.type === 'cas';
       const leftNs = countdown(deadlineNs);
-      const attempted = attemptedBy(await connection.exchange(command, deadlineNs), isCompared);
+      const attempted = classifyExchange(
+        await connection.exchange(command, deadlineNs),
+        isCompared,
+      );
       if (wait > 0 && call.type === 'command' && attempted.type === 'ok' && attempted.applied) {
-        const error = await whyUnconfirmed(connection, wait, leftNs());
+        const error = await waitForReplicas(connection, wait, leftNs());
         // The primary has applied the write, but a failover may lose it.
         if (error !== undefined) return { type: 'info', error };
       }
@@ -39,7 +42,7 @@ export function connectTo(
 }
 
 /** Returns an error unless enough replicas confirm. `WAIT` covers only its own socket's writes. */
-async function whyUnconfirmed(
+async function waitForReplicas(
   connection: Connection,
   replicas: number,
   leftNs: number,
@@ -55,7 +58,7 @@ async function whyUnconfirmed(
 }
 
 /** @param isCompared - whether the reply is the result of a compare-and-set */
-function attemptedBy(exchange: Exchange<Reply>, isCompared: boolean): Attempted {
+function classifyExchange(exchange: Exchange<Reply>, isCompared: boolean): Attempted {
   if (exchange.type === 'never-sent') return { type: 'refused', error: exchange.error };
   if (exchange.type === 'maybe-sent') return { type: 'unknown', error: exchange.error };
   const { reply } = exchange;
@@ -74,7 +77,7 @@ function attemptedBy(exchange: Exchange<Reply>, isCompared: boolean): Attempted 
  * error, including unknown ones, it may have had one. Source: `processCommand` in `server.c` of
  * Redis 7.0, which checks all of these before it runs a command.
  */
-const DEFINITE: ReadonlyMap<string, string> = new Map([
+const DEFINITE_ERRORS: ReadonlyMap<string, string> = new Map([
   ['READONLY', 'a replica rejects commands that might write'],
   ['LOADING', 'a server that has just started loads its data first'],
   ['MASTERDOWN', 'a replica that must not serve stale data has lost its primary'],
@@ -85,5 +88,5 @@ const DEFINITE: ReadonlyMap<string, string> = new Map([
 
 /** Returns whether this error proves that the command had no effect. */
 function isDefinite(refusal: string): boolean {
-  return DEFINITE.has(refusal.split(' ')[0] ?? '');
+  return DEFINITE_ERRORS.has(refusal.split(' ')[0] ?? '');
 }

@@ -4,8 +4,8 @@ import { commandText, readReply, type Reply } from './reply.ts';
 
 /** Starts a timeout that several commands share. The result returns the remaining nanoseconds. */
 export function countdown(limitNs: number): () => number {
-  const beganMs = performance.now();
-  return () => Math.max(0, limitNs - (performance.now() - beganMs) * MILLISECOND);
+  const startedMs = performance.now();
+  return () => Math.max(0, limitNs - (performance.now() - startedMs) * MILLISECOND);
 }
 
 /** A connection to one Redis server or Sentinel. */
@@ -16,7 +16,7 @@ export class Connection extends FramedConnection<Reply> {
   }
 
   /** Sends one command without retrying. Never rejects. @param deadlineNs - relative to now */
-  exchange(words: readonly string[], deadlineNs: number): Promise<Exchange<Reply>> {
-    return this.send(commandText(words), deadlineNs);
+  exchange(args: readonly string[], deadlineNs: number): Promise<Exchange<Reply>> {
+    return this.send(commandText(args), deadlineNs);
   }
 }

@@ -24,21 +24,21 @@ import { redisSettings, type Settings } from './settings.ts';
 /** Creates the Redis or Valkey target: a primary, replicas, and optional Sentinels for failover. */
 export function makeRedisTarget(
   flavor: 'redis' | 'valkey' = 'redis',
-  chosen: Settings = {},
+  runSettings: Settings = {},
 ): Target & LaunchableTarget {
-  const tunables = redisSettings(flavor).parse(chosen);
-  const hasFailover = tunables.sentinels > 0;
+  const config = redisSettings(flavor).parse(runSettings);
+  const hasFailover = config.sentinels > 0;
   const prober = new Prober();
-  const launch = (request: LaunchRequest, parts: RedisNodeParts): LaunchSpec => {
+  const launch = (request: LaunchRequest, setup: RedisNodeParts): LaunchSpec => {
     if (hasFailover) prober.add(request.node, announcedBy(request, request.node));
-    return redisNode(request, parts, flavor);
+    return redisNode(request, setup, flavor);
   };
   return {
     name: flavor,
     readModes: ['any', 'primary'],
     functions: FUNCTIONS,
     hasLeader: hasFailover,
-    roles: rolesOf(tunables),
+    roles: rolesOf(config),
     answersAlone: true,
     onlyFollowersDial: true,
     fatalPatterns: FATAL_PATTERNS,
@@ -60,8 +60,8 @@ export function makeRedisTarget(
       container: { image: 'redis', launch: (request) => launch(request, IN_CONTAINER) },
     }),
     resolveSettings: redisSettings(flavor).resolve,
-    ...(hasFailover && { electionTimeoutNsMax: () => electionTimeoutNsMax(tunables) }),
+    ...(hasFailover && { electionTimeoutNsMax: () => electionTimeoutNsMax(config) }),
     probe: (url, timeoutNs) => prober.probe(url, timeoutNs),
-    connect: (url, options) => connectTo(url, options, tunables.wait),
+    connect: (url, options) => connectTo(url, options, config.wait),
   };
 }

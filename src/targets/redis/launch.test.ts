@@ -19,9 +19,9 @@ const REQUEST: LaunchRequest = {
 
 function argsOf(request: LaunchRequest): string {
   const program = { file: '/bin/redis-server', env: {}, isFetched: false };
-  const { args } = redisNode(request, { program, keeper: ['node', 'wrapper.ts'] });
-  const kept: KeptRedis = JSON.parse(args[1] ?? '');
-  return kept.args.join(' ');
+  const { args } = redisNode(request, { program, wrapper: ['node', 'wrapper.ts'] });
+  const launch: KeptRedis = JSON.parse(args[1] ?? '');
+  return launch.args.join(' ');
 }
 
 test('the first Redis node is the primary, and the others replicate from it through their links', () => {

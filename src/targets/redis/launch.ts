@@ -11,7 +11,7 @@ import { roleNames } from '../roles.ts';
 import { rolesOf, sentinelConfig, SHORTEN_WAITS, wordsOf } from './sentinel.ts';
 import { type Flavor, redisSettings, type RedisTunables } from './settings.ts';
 
-const KEEPER = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
+const WRAPPER_PATH = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
 
 /** A server logs these lines only on a failed assertion or a panic. */
 export const FATAL_PATTERNS: readonly RegExp[] = [/=== ASSERTION FAILED/, /Guru Meditation/];
@@ -33,21 +33,21 @@ export interface KeptRedis extends KeptProgram {
 export interface RedisNodeParts {
   readonly program: Pick<FoundProgram, 'file' | 'env'>;
   /** The command that runs `wrapper.ts`. */
-  readonly keeper: readonly [command: string, program: string];
+  readonly wrapper: readonly [command: string, program: string];
   /** Extra arguments for the server. */
   readonly args?: readonly string[];
 }
 
 export const IN_CONTAINER: RedisNodeParts = {
   program: { file: 'redis-server', env: {} },
-  keeper: ['node', '/gong/redis-keeper.mjs'],
+  wrapper: ['node', '/gong/redis-keeper.mjs'],
   // Clients connect from outside the container, through a port published only on loopback.
   args: ['--protected-mode', 'no'],
 };
 
 /** @throws UserError when the program is not installed */
 export function onThisMachine(program: string, { version }: LaunchRequest): RedisNodeParts {
-  return { program: requireProgram(program, version), keeper: [process.execPath, KEEPER] };
+  return { program: requireProgram(program, version), wrapper: [process.execPath, WRAPPER_PATH] };
 }
 
 /**
@@ -57,17 +57,17 @@ export function onThisMachine(program: string, { version }: LaunchRequest): Redi
  */
 export function redisNode(
   request: LaunchRequest,
-  { program, keeper, args = [] }: RedisNodeParts,
+  { program, wrapper, args = [] }: RedisNodeParts,
   flavor: Flavor = 'redis',
 ): LaunchSpec {
   const { dataDir, host, clientPort, peerPort, initial, settings } = request;
-  const tunables = redisSettings(flavor).parse(settings);
-  requireReplicas(flavor, tunables, initial.length);
+  const parsed = redisSettings(flavor).parse(settings);
+  requireReplicas(flavor, parsed, initial.length);
   const own =
-    tunables.sentinels > 0
-      ? withFailover(request, tunables)
-      : { args: [...serverArgs(tunables), ...(flavor === 'redlock' ? [] : followFirst(request))] };
-  const kept: KeptRedis = {
+    parsed.sentinels > 0
+      ? withFailover(request, parsed)
+      : { args: [...serverArgs(parsed), ...(flavor === 'redlock' ? [] : replicaArgs(request))] };
+  const launch: KeptRedis = {
     ...own,
     command: program.file,
     args: [
@@ -79,7 +79,7 @@ export function redisNode(
     server: { host, port: clientPort },
     behindLinks: { host, port: peerPort },
   };
-  return { command: keeper[0], args: [keeper[1], JSON.stringify(kept)], env: {} };
+  return { command: wrapper[0], args: [wrapper[1], JSON.stringify(launch)], env: {} };
 }
 
 /** Returns a node's advertised address, which routes every caller through its own link. */
@@ -92,10 +92,10 @@ export function announcedBy(request: LaunchRequest, node: string): Place {
 
 function withFailover(
   request: LaunchRequest,
-  tunables: RedisTunables,
+  parsed: RedisTunables,
 ): Pick<KeptRedis, 'args' | 'relay' | 'config' | 'setup'> {
   const { node, initial, dataDir, host, clientPort } = request;
-  const roles = roleNames(rolesOf(tunables), request);
+  const roles = roleNames(rolesOf(parsed), request);
   const addresses = addressesOf(request);
   const relay = addresses?.planFor({ host, port: clientPort });
   const source = addresses === undefined ? [] : ['--bind-source-addr', addresses.sourceOf(node)];
@@ -105,7 +105,7 @@ function withFailover(
   if (roles[node] === 'server') {
     const lines = node === initial[0] ? [] : [`replicaof ${wordsOf(primary)}`];
     const announce = flags({ 'replica-announce-ip': own.host, 'replica-announce-port': own.port });
-    const args = [file, ...serverArgs(tunables), ...announce, ...source];
+    const args = [file, ...serverArgs(parsed), ...announce, ...source];
     return { args, relay, config: { file, lines } };
   }
   const others = (role: string): readonly Place[] =>
@@ -114,11 +114,11 @@ function withFailover(
       .filter((one) => one !== node && roles[one] === role)
       .map((one) => announcedBy(request, one));
   const watched = { own, primary, replicas: others('server'), otherSentinels: others('sentinel') };
-  const config = { file, lines: sentinelConfig(watched, tunables) };
+  const config = { file, lines: sentinelConfig(watched, parsed) };
   return { args: [file, '--sentinel', ...source], relay, config, setup: SHORTEN_WAITS };
 }
 
-function followFirst({ peers, initial }: LaunchRequest): readonly string[] {
+function replicaArgs({ peers, initial }: LaunchRequest): readonly string[] {
   const primary = peers.find(({ id }) => id === initial[0]);
   return primary === undefined ? [] : ['--replicaof', primary.host, String(primary.port)];
 }

@@ -26,7 +26,7 @@ describe.runIf(await present('redis')).each(flavors)('a %s primary with one repl
   });
   afterAll(() => closing.disposeAsync());
 
-  async function ask(
+  async function invoke(
     node: NodeId,
     [f, value]: readonly [f: string, value: Json],
     model: string = 'cas-register',
@@ -38,40 +38,40 @@ describe.runIf(await present('redis')).each(flavors)('a %s primary with one repl
   }
 
   test('registers, counters, lists and queues return the expected results', async () => {
-    const told = async (model: string, ...operation: readonly [string, Json]) => {
-      const completion = await ask(primary, operation, model);
+    const invokeOk = async (model: string, ...operation: readonly [string, Json]) => {
+      const completion = await invoke(primary, operation, model);
       expect(completion).toMatchObject({ type: 'ok' });
       return 'applied' in completion
         ? completion.applied
         : 'value' in completion && completion.value;
     };
-    expect(await told('cas-register', 'cas', [null, 1])).toEqual([null, 1]);
-    expect(await told('cas-register', 'cas', [2, 3])).toBe(false);
-    expect(await told('cas-register', 'cas', [1, null])).toEqual([1, null]);
-    expect(await told('cas-register', 'read', null)).toBeNull();
-    expect(await told('counter', 'incr', 3)).toBe(3);
-    expect(await told('counter', 'read', null)).toBe(3);
-    for (const element of [2, 1]) await told('append-list', 'append', element);
-    expect(await told('append-list', 'read', null)).toEqual([2, 1]);
-    for (const element of [2, 1]) await told('queue', 'enqueue', element);
-    expect(await told('queue', 'dequeue', null)).toBe(2);
+    expect(await invokeOk('cas-register', 'cas', [null, 1])).toEqual([null, 1]);
+    expect(await invokeOk('cas-register', 'cas', [2, 3])).toBe(false);
+    expect(await invokeOk('cas-register', 'cas', [1, null])).toEqual([1, null]);
+    expect(await invokeOk('cas-register', 'read', null)).toBeNull();
+    expect(await invokeOk('counter', 'incr', 3)).toBe(3);
+    expect(await invokeOk('counter', 'read', null)).toBe(3);
+    for (const element of [2, 1]) await invokeOk('append-list', 'append', element);
+    expect(await invokeOk('append-list', 'read', null)).toEqual([2, 1]);
+    for (const element of [2, 1]) await invokeOk('queue', 'enqueue', element);
+    expect(await invokeOk('queue', 'dequeue', null)).toBe(2);
   });
 
   test('a replica rejects writes, compare-and-set and primary reads', async () => {
-    const asked = [
+    const operations = [
       ['write', 1],
       ['read', null],
       ['cas', [7, 8]],
     ] as const;
-    for (const operation of asked) {
+    for (const operation of operations) {
       const refused = { type: 'fail', error: expect.stringContaining('READONLY') as unknown };
-      expect(await ask(replica, operation), operation[0]).toMatchObject(refused);
+      expect(await invoke(replica, operation), operation[0]).toMatchObject(refused);
     }
   });
 
   test('a partitioned replica serves stale data and catches up after the heal', async () => {
-    const read = () => ask(replica, ['read', null], 'cas-register', 'any');
-    expect(await ask(primary, ['write', 1])).toMatchObject({ type: 'ok' });
+    const read = () => invoke(replica, ['read', null], 'cas-register', 'any');
+    expect(await invoke(primary, ['write', 1])).toMatchObject({ type: 'ok' });
     await vi.waitFor(async () => expect(await read()).toMatchObject({ value: 1 }), WAIT);
     {
       const links = defined(cluster.links, 'the cluster has link proxies');
@@ -79,7 +79,7 @@ describe.runIf(await present('redis')).each(flavors)('a %s primary with one repl
         { from: primary, to: replica },
         { from: replica, to: primary },
       ]);
-      expect(await ask(primary, ['write', 2])).toMatchObject({ type: 'ok' });
+      expect(await invoke(primary, ['write', 2])).toMatchObject({ type: 'ok' });
       expect(await read()).toMatchObject({ value: 1 });
     }
     await vi.waitFor(async () => expect(await read()).toMatchObject({ value: 2 }), WAIT);
@@ -87,11 +87,11 @@ describe.runIf(await present('redis')).each(flavors)('a %s primary with one repl
 
   test('a killed primary retains all acknowledged writes', async () => {
     const processes = defined(cluster.processes, 'the cluster has process control');
-    expect(await ask(primary, ['write', 3])).toMatchObject({ type: 'ok' });
+    expect(await invoke(primary, ['write', 3])).toMatchObject({ type: 'ok' });
     await processes.kill(primary);
-    expect(await ask(primary, ['read', null])).toMatchObject({ type: 'fail' });
+    expect(await invoke(primary, ['read', null])).toMatchObject({ type: 'fail' });
     await processes.start(primary);
     await untilServing(target, cluster);
-    expect(await ask(primary, ['read', null])).toMatchObject({ type: 'ok', value: 3 });
+    expect(await invoke(primary, ['read', null])).toMatchObject({ type: 'ok', value: 3 });
   });
 });

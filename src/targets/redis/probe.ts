@@ -6,7 +6,7 @@ import { GROUP, wordsOf } from './sentinel.ts';
 
 type Fields = ReadonlyMap<string, string>;
 /** Sends a command and returns its reply, or null if there is none. */
-type Ask = (...words: readonly string[]) => Promise<Reply>;
+type SendCommand = (...items: readonly string[]) => Promise<Reply>;
 
 /**
  * Probes the nodes of one cluster. Redis has no terms, but Sentinels number their failovers. A
@@ -26,27 +26,29 @@ export class Prober {
   async probe(url: string, timeoutNs: number): Promise<NodeStatus | ProbeFailure | undefined> {
     await using connection = new Connection(url);
     const leftNs = countdown(timeoutNs);
-    const ask: Ask = async (...words) => {
-      const result = await connection.exchange(words, leftNs());
+    const send: SendCommand = async (...items) => {
+      const result = await connection.exchange(items, leftNs());
       return result.type === 'reply' ? result.reply : null;
     };
     // A server that is loading its data responds to INFO but rejects PING.
-    const pong = await ask('PING');
+    const pong = await send('PING');
     if (pong !== 'PONG') return isRefusal(pong) ? { failure: pong.refusal } : undefined;
-    const text = await ask('INFO');
+    const text = await send('INFO');
     if (typeof text !== 'string') return undefined;
     const info = fieldsOf(text.split('\r\n').flatMap((line) => `${line}:`.split(':', 2)));
     if (!info.has('role') && this.#names.size === 0)
       return {
         failure: 'the endpoint is a Sentinel, which holds no data; pass the servers instead',
       };
-    const status = await (info.has('role') ? this.#ofServer(info, ask) : this.#ofSentinel(ask));
+    const status = await (info.has('role')
+      ? this.#serverStatus(info, send)
+      : this.#sentinelStatus(send));
     return (
       status && { ...status, version: info.get('valkey_version') ?? info.get('redis_version') }
     );
   }
 
-  async #ofServer(info: Fields, ask: Ask): Promise<NodeStatus | undefined> {
+  async #serverStatus(info: Fields, send: SendCommand): Promise<NodeStatus | undefined> {
     const isPrimary = info.get('role') === 'master';
     const isLinked = info.get('master_link_status') === 'up';
     // A replica's offset is 1 until it first syncs, and until then it has nothing to serve.
@@ -58,15 +60,15 @@ export class Prober {
       const term = this.#epochs.get(leader) ?? 0;
       return { role: 'follower', term, leader: isLinked ? leader : undefined };
     }
-    const config = fieldsOf(await ask('CONFIG', 'GET', 'replica-announce-*'));
+    const config = fieldsOf(await send('CONFIG', 'GET', 'replica-announce-*'));
     const leader = this.#nodeAt(config, 'replica-announce-ip', 'replica-announce-port');
     if (leader === undefined) return undefined;
     const term = this.#epochs.get(leader);
     return term === undefined ? { role: 'candidate', term: 0 } : { role: 'leader', term, leader };
   }
 
-  async #ofSentinel(ask: Ask): Promise<NodeStatus | undefined> {
-    const primary = fieldsOf(await ask('SENTINEL', 'MASTER', GROUP));
+  async #sentinelStatus(send: SendCommand): Promise<NodeStatus | undefined> {
+    const primary = fieldsOf(await send('SENTINEL', 'MASTER', GROUP));
     const leader = this.#nodeAt(primary, 'ip', 'port');
     if (leader === undefined) return undefined;
     const term = Number(primary.get('config-epoch'));
@@ -85,6 +87,6 @@ export class Prober {
 
 /** Parses a reply of alternating names and values. */
 export function fieldsOf(reply: Reply): Fields {
-  const words = Array.isArray(reply) ? reply.map(String) : [];
-  return new Map(words.flatMap((name, i) => (i % 2 === 0 ? [[name, words[i + 1] ?? '']] : [])));
+  const items = Array.isArray(reply) ? reply.map(String) : [];
+  return new Map(items.flatMap((name, i) => (i % 2 === 0 ? [[name, items[i + 1] ?? '']] : [])));
 }

@@ -5,7 +5,7 @@ import { MODELS } from './commands.ts';
 import { type Flavor, redisSettings } from './settings.ts';
 
 /** The kinds of fault that can restart a server. */
-const RESTARTS = ['kill', 'power', 'rolling', 'memory', 'disk', 'exec'];
+const RESTART_FAULTS = ['kill', 'power', 'rolling', 'memory', 'disk', 'exec'];
 
 /** Sources: the pages on replication, persistence and Sentinel in Redis's documentation. */
 export function promises(flavor: Flavor, context: PromiseContext): ConsistencyPromise {
@@ -48,7 +48,7 @@ export function restartWeaknesses(
 ): readonly Weakness[] {
   if (serverSettings === undefined) {
     const isSynced = redisSettings(flavor).parse(settings).fsync === 'always';
-    return isSynced ? [] : [{ allows, note: consequence, faults: RESTARTS }];
+    return isSynced ? [] : [{ allows, note: consequence, faults: RESTART_FAULTS }];
   }
   if (serverSettings[`${flavor}.fsync`] === 'always') return [];
   // External servers may also restart without an injected fault.

@@ -28,7 +28,7 @@ export function readReply(from: Buffer): ReadReply | 'malformed' | undefined {
     case ':':
       return /^-?\d+$/.test(line) ? { reply: Number(line), bytes } : 'malformed';
     case '$':
-      return readText(from, line, bytes);
+      return readBulkString(from, line, bytes);
     case '*':
       return readList(from, line, bytes);
     default:
@@ -37,7 +37,7 @@ export function readReply(from: Buffer): ReadReply | 'malformed' | undefined {
 }
 
 /** Parses a bulk string. A length of -1 means null. */
-function readText(
+function readBulkString(
   from: Buffer,
   length: string,
   start: number,
@@ -68,7 +68,7 @@ function readList(
   return { reply, bytes };
 }
 
-export function commandText(words: readonly string[]): string {
-  const parts = words.map((word) => `$${Buffer.byteLength(word)}\r\n${word}\r\n`);
-  return `*${words.length}\r\n${parts.join('')}`;
+export function commandText(args: readonly string[]): string {
+  const options = args.map((arg) => `$${Buffer.byteLength(arg)}\r\n${arg}\r\n`);
+  return `*${args.length}\r\n${options.join('')}`;
 }

@@ -17,12 +17,12 @@ test.runIf(await present('redis'))(
     const target = makeRedisTarget('redis', settings);
     await using closing = new AsyncDisposableStack();
     const cluster = await startCluster(closing, target, 3, settings);
-    const ask = async (node: NodeId, f: string, value: number | null, wait = 0) => {
+    const invoke = async (node: NodeId, f: string, value: number | null, wait = 0) => {
       const options = { readMode: 'primary', model: 'register', inSessions: false };
       await using client = connectTo(cluster.url(node), options, wait);
       return await client.invoke({ f, key: 'k', value }, 30 * SECOND);
     };
-    const agreed = (nodes: readonly NodeId[]) =>
+    const waitForAgreedLeader = (nodes: readonly NodeId[]) =>
       vi.waitFor(async () => {
         const all = await Promise.all(
           nodes.map((one) => target.probe(cluster.url(one), 5 * SECOND)),
@@ -36,26 +36,26 @@ test.runIf(await present('redis'))(
         return { leader, term };
       }, WAIT);
 
-    const { leader: old, term } = await agreed(cluster.nodes);
+    const { leader: old, term } = await waitForAgreedLeader(cluster.nodes);
     const others = cluster.nodes.filter((node) => node !== old);
-    expect(await ask(old, 'write', 1, 1)).toMatchObject({ type: 'ok' });
+    expect(await invoke(old, 'write', 1, 1)).toMatchObject({ type: 'ok' });
     {
       await using _cut = await cluster.links.cut(others.map((from) => ({ from, to: old })));
-      expect(await ask(old, 'write', 2)).toMatchObject({ type: 'ok' });
-      expect((await agreed(others)).term).toBeGreaterThan(term);
+      expect(await invoke(old, 'write', 2)).toMatchObject({ type: 'ok' });
+      expect((await waitForAgreedLeader(others)).term).toBeGreaterThan(term);
       expect(await target.probe(cluster.url(old), 30 * SECOND)).toMatchObject({
         role: 'leader',
         term,
       });
     }
-    const { leader } = await agreed(cluster.nodes);
-    expect(await ask(leader, 'read', null)).toEqual({ type: 'ok', value: 1 });
+    const { leader } = await waitForAgreedLeader(cluster.nodes);
+    expect(await invoke(leader, 'read', null)).toEqual({ type: 'ok', value: 1 });
 
     // After a restart, the old primary remains a replica even without contact to a Sentinel.
     await cluster.processes.kill(old);
     await using _cut = await cluster.links.cut(others.map((from) => ({ from, to: old })));
     await cluster.processes.start(old);
     await untilServing(target, cluster);
-    expect(await ask(old, 'write', 3)).toMatchObject({ type: 'fail' });
+    expect(await invoke(old, 'write', 3)).toMatchObject({ type: 'fail' });
   },
 );

@@ -42,14 +42,14 @@ export function sentinelConfig(
   { sentinels, downAfterNs }: RedisTunables,
 ): readonly string[] {
   return [
-    `myid ${idOf(own)}`,
+    `myid ${sentinelId(own)}`,
     `announce-ip ${own.host}`,
     `announce-port ${own.port}`,
     `monitor ${GROUP} ${wordsOf(primary)} ${Math.floor(sentinels / 2) + 1}`,
     `down-after-milliseconds ${GROUP} ${Math.round(downAfterNs / MILLISECOND)}`,
     `failover-timeout ${GROUP} ${FAILOVER_TIMEOUT_NS / MILLISECOND}`,
     ...replicas.map((one) => `known-replica ${GROUP} ${wordsOf(one)}`),
-    ...otherSentinels.map((one) => `known-sentinel ${GROUP} ${wordsOf(one)} ${idOf(one)}`),
+    ...otherSentinels.map((one) => `known-sentinel ${GROUP} ${wordsOf(one)} ${sentinelId(one)}`),
   ].map((line) => `sentinel ${line}`);
 }
 
@@ -59,6 +59,6 @@ export function wordsOf({ host, port }: Place): string {
 }
 
 /** Derives a unique Sentinel id of 40 hexadecimal digits. */
-function idOf(place: Place): string {
-  return createHash('sha256').update(wordsOf(place)).digest('hex').slice(0, 40);
+function sentinelId(address: Place): string {
+  return createHash('sha256').update(wordsOf(address)).digest('hex').slice(0, 40);
 }

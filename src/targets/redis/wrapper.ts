@@ -10,16 +10,16 @@ import type { KeptRedis } from './launch.ts';
 import { isRefusal } from './reply.ts';
 
 // Gong generated this argument, so it needs no validation.
-const kept = JSON.parse(process.argv[2] ?? '') as KeptRedis;
-const { config, server, setup } = kept;
+const launch = JSON.parse(process.argv[2] ?? '') as KeptRedis;
+const { config, server, setup } = launch;
 if (config !== undefined && !existsSync(config.file)) {
   // Write atomically: with an empty file after a kill, a replica would start as a primary.
   writeFileSync(`${config.file}.new`, `${config.lines.join('\n')}\n`, { flush: true });
   renameSync(`${config.file}.new`, config.file);
 }
-if (kept.relay === undefined) await relay(kept.behindLinks, () => open(server));
-else await startRelay(kept.relay);
-await Promise.all([runToEnd(kept), sendSetup()]);
+if (launch.relay === undefined) await relay(launch.behindLinks, () => open(server));
+else await startRelay(launch.relay);
+await Promise.all([runToEnd(launch), sendSetup()]);
 
 /** Sends the setup command, retrying until the server listens. */
 async function sendSetup(): Promise<void> {

@@ -91,12 +91,12 @@ export async function throughLink(
   const socket = await open(proxy);
   try {
     const user = Buffer.from(caller);
-    await ask(socket, [5, 1, 2], 2);
-    await ask(socket, [1, user.length, ...user, 1, 0x67], 2);
+    await exchange(socket, [5, 1, 2], 2);
+    await exchange(socket, [1, user.length, ...user, 1, 0x67], 2);
     const host = proxyHost.split('.').map(Number);
-    const answer = await ask(socket, [5, 1, 0, 1, ...host, 0, 1], 10);
-    if (answer[1] !== 0)
-      throw new Error(`the SOCKS proxy refused the connection with code ${answer[1]}`);
+    const response = await exchange(socket, [5, 1, 0, 1, ...host, 0, 1], 10);
+    if (response[1] !== 0)
+      throw new Error(`the SOCKS proxy refused the connection with code ${response[1]}`);
     return socket;
   } catch (error) {
     socket.destroy();
@@ -104,11 +104,15 @@ export async function throughLink(
   }
 }
 
-async function ask(socket: Socket, bytes: readonly number[], answerBytes: number): Promise<Buffer> {
+async function exchange(
+  socket: Socket,
+  bytes: readonly number[],
+  responseBytes: number,
+): Promise<Buffer> {
   socket.write(Buffer.from(bytes));
   for (;;) {
-    const answer: unknown = socket.read(answerBytes);
-    if (Buffer.isBuffer(answer) && answer.length === answerBytes) return answer;
+    const response: unknown = socket.read(responseBytes);
+    if (Buffer.isBuffer(response) && response.length === responseBytes) return response;
     if (socket.readableEnded || socket.destroyed)
       throw new Error('the proxy closed the connection');
     await once(socket, 'readable');

@@ -5,7 +5,10 @@ import { expect, test } from 'vitest';
 import { open, type Place, relay } from './tcp.ts';
 
 const host = '127.0.0.1';
-const placeOf = (server: Server): Place => ({ host, port: (server.address() as AddressInfo).port });
+const serverAddress = (server: Server): Place => ({
+  host,
+  port: (server.address() as AddressInfo).port,
+});
 
 test('the relay delivers bytes that are queued for a slow caller after the server has closed', async () => {
   await using server = createServer({ allowHalfOpen: true }, (socket) => {
@@ -13,11 +16,11 @@ test('the relay delivers bytes that are queued for a slow caller after the serve
   });
   await once(server.listen(0, host), 'listening');
   await using between = await relay({ host, port: 0 }, async (caller) => {
-    const upstream = await open(placeOf(server));
+    const upstream = await open(serverAddress(server));
     holdWrites(caller, once(upstream, 'close'));
     return upstream;
   });
-  const client = await open(placeOf(between));
+  const client = await open(serverAddress(between));
   client.end();
   expect(await text(client)).toBe('last words');
 });
@@ -25,5 +28,5 @@ test('the relay delivers bytes that are queued for a slow caller after the serve
 /** Simulates a full send buffer. */
 function holdWrites(socket: Socket, until: Promise<unknown>): void {
   const write = socket['_write'].bind(socket);
-  socket['_write'] = (...parts) => void until.then(() => write(...parts));
+  socket['_write'] = (...args) => void until.then(() => write(...args));
 }

@@ -11,18 +11,18 @@ export interface Place {
  * half-closes are forwarded. Rejects when the port is in use.
  */
 export async function relay(
-  place: Place,
+  address: Place,
   dial: (socket: Socket) => Promise<Socket>,
 ): Promise<Server> {
   const options = { allowHalfOpen: true, pauseOnConnect: true, noDelay: true };
   const server = createServer(options, (socket) => {
     socket.on('error', () => socket.destroy());
     dial(socket).then(
-      (other) => join(socket, other),
+      (other) => pipeBothWays(socket, other),
       () => socket.destroy(),
     );
   });
-  server.listen(place.port, place.host);
+  server.listen(address.port, address.host);
   await once(server, 'listening');
   return server;
 }
@@ -33,7 +33,7 @@ export async function open({ host, port }: Place): Promise<Socket> {
   return socket;
 }
 
-function join(one: Socket, other: Socket): void {
+function pipeBothWays(one: Socket, other: Socket): void {
   for (const [from, to] of [
     [one, other],
     [other, one],

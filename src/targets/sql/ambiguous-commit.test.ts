@@ -21,9 +21,9 @@ describe('SQLSTATE 40001', () => {
   const EXPIRED = 'Transaction 9f2c1f54 expired or aborted by a conflict';
   const CONFLICT = 'could not serialize access due to concurrent update';
 
-  function failAt(word: string, message: string, detail?: string): void {
+  function failAt(keyword: string, message: string, detail?: string): void {
     stubDriver(POSTGRES_WIRE, (sql) => {
-      if (!sql.startsWith(word)) return undefined;
+      if (!sql.startsWith(keyword)) return undefined;
       throw Object.assign(new Error(message), { code: '40001', severity: 'ERROR', detail });
     });
   }
@@ -37,8 +37,8 @@ describe('SQLSTATE 40001', () => {
     ['COMMIT', APPEND, CONFLICT, undefined, 'fail'],
   ])(
     'a YugabyteDB error at %s of %j with message "%s" and detail %s completes as %s',
-    async (word, op, text, detail, type) => {
-      failAt(word, text, detail);
+    async (keyword, op, text, detail, type) => {
+      failAt(keyword, text, detail);
       expect(await invoke(makeYugabyteTarget(), op)).toBe(type);
     },
   );
@@ -52,14 +52,14 @@ describe('SQLSTATE 40001', () => {
 
 describe.each(['sync-wait', 'local'])('MariaDB error 1213 in read mode %s', (readMode) => {
   /** Fakes a node in view 3 whose commit fails. Only a synchronizing read sees `readViewId`. */
-  function failCommit(wsrepOn: string, readViewId: () => string | undefined, word = 'COMMIT') {
+  function failCommit(wsrepOn: string, readViewId: () => string | undefined, keyword = 'COMMIT') {
     const session = { syncWait: '0', hasFailed: false };
     stubDriver(MYSQL_WIRE, (sql) => {
       session.syncWait = /wsrep_sync_wait = (\d+)/.exec(sql)?.[1] ?? session.syncWait;
       if (sql === 'SELECT @@wsrep_on') return wsrepOn;
       if (sql.includes('wsrep_cluster_conf_id'))
         return session.hasFailed && session.syncWait === '7' ? readViewId() : '3';
-      if (!sql.startsWith(word)) return undefined;
+      if (!sql.startsWith(keyword)) return undefined;
       session.hasFailed = true;
       throw Object.assign(new Error('Deadlock found'), { errno: 1213 });
     });

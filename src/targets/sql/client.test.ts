@@ -16,9 +16,9 @@ async function failingAt(statements: readonly string[], real: Wire, code: string
   const sent: string[] = [];
   const fields = typeof code === 'string' ? { code, severity: 'ERROR' } : { errno: code };
   const query: Query = async (sql) => {
-    const [word = ''] = sql.split(' ');
-    sent.push(word);
-    if (statements.includes(word)) throw Object.assign(new Error('no'), fields);
+    const [keyword = ''] = sql.split(' ');
+    sent.push(keyword);
+    if (statements.includes(keyword)) throw Object.assign(new Error('no'), fields);
     return { value: undefined, matched: 1 };
   };
   let isClosed = (): boolean => false;

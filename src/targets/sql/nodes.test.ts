@@ -25,17 +25,19 @@ import type { Wire } from './wire.ts';
 // The timeouts allow for a busy machine.
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
 const WAIT = { timeout: 180_000, interval: 100 };
-const IN_TIME = 60 * SECOND;
+const GENEROUS_TIMEOUT_NS = 60 * SECOND;
 const [n1, n2] = ['n1', 'n2'].map(nodeId) as [NodeId, NodeId];
 
 /** Sets up a cluster that the tests of one `describe` block share. */
-function running(target: Target, wire: Wire, nodes: number) {
+function useCluster(target: Target, wire: Wire, nodes: number) {
   let directory = '';
   let cluster: LocalCluster;
   const untilServing = (node: NodeId) =>
     vi.waitFor(
       async () =>
-        expect(await target.probe(cluster.url(node), IN_TIME)).not.toHaveProperty('failure'),
+        expect(await target.probe(cluster.url(node), GENEROUS_TIMEOUT_NS)).not.toHaveProperty(
+          'failure',
+        ),
       WAIT,
     );
   beforeAll(async () => {
@@ -65,31 +67,36 @@ function running(target: Target, wire: Wire, nodes: number) {
     directory: () => directory,
     session: (node: NodeId) =>
       new Connection({ url: cluster.url(node), portDefault: 0, wire, login }),
-    async ask(node: NodeId, invocation: Invocation, model = 'cas-register', deadlineNs = IN_TIME) {
+    async invoke(
+      node: NodeId,
+      invocation: Invocation,
+      model = 'cas-register',
+      deadlineNs = GENEROUS_TIMEOUT_NS,
+    ) {
       await using client = clientOf(cluster.url(node), model);
       return await client.invoke(invocation, deadlineNs);
     },
   };
 }
 
-type Running = ReturnType<typeof running>;
+type ClusterFixture = ReturnType<typeof useCluster>;
 
 const read = (key: string): Invocation => ({ f: 'read', key, value: null });
 const write = (key: string, value: Json): Invocation => ({ f: 'write', key, value });
 const txn = (...value: readonly Json[]): Invocation => ({ f: 'txn', value });
 
 /** Reads the settings of n1, as a run with `--endpoints` does. */
-function readSettings(its: Running, target: Target, explicitSettings = {}) {
-  const endpoints = [its.cluster().url(n1)];
-  const request = { endpoints, explicitSettings, readMode: '', timeoutNs: IN_TIME };
+function readSettings(fixture: ClusterFixture, target: Target, explicitSettings = {}) {
+  const endpoints = [fixture.cluster().url(n1)];
+  const request = { endpoints, explicitSettings, readMode: '', timeoutNs: GENEROUS_TIMEOUT_NS };
   return target.configured?.(explicitSettings, endpoints).readServerSettings?.(request);
 }
 
-function testOperations(its: Running): void {
+function testOperations(fixture: ClusterFixture): void {
   test('the server reports its version', async () => {
-    expect(await its.target.serverVersion?.(its.cluster().url(n1), IN_TIME)).toMatch(
-      /^\d+\.[\d.]+$/,
-    );
+    expect(
+      await fixture.target.serverVersion?.(fixture.cluster().url(n1), GENEROUS_TIMEOUT_NS),
+    ).toMatch(/^\d+\.[\d.]+$/);
   });
 
   test('compare-and-set works with keys and values that contain SQL metacharacters', async () => {
@@ -104,11 +111,11 @@ function testOperations(its: Running): void {
     ] as const;
     for (const [from, to, applied] of steps) {
       const value = [from, to];
-      const completion = await its.ask(n1, { f: 'cas', key, value });
+      const completion = await fixture.invoke(n1, { f: 'cas', key, value });
       expect({ applied: true, ...completion }).toEqual({ type: 'ok', value, applied });
     }
-    expect(await its.ask(n1, read(key))).toEqual({ type: 'ok', value: odd });
-    expect(await its.ask(n1, read(key.toUpperCase()))).toEqual({ type: 'ok', value: null });
+    expect(await fixture.invoke(n1, read(key))).toEqual({ type: 'ok', value: odd });
+    expect(await fixture.invoke(n1, read(key.toUpperCase()))).toEqual({ type: 'ok', value: null });
   });
 
   test.each([
@@ -120,32 +127,36 @@ function testOperations(its: Running): void {
     ],
   ])('a %s transaction reads its own writes', async (model, text) => {
     const value = JSON.parse(text) as [string, Json, Json][];
-    const parts = value.map(([word, key, given]) => [
-      word,
+    const microOps = value.map(([keyword, key, given]) => [
+      keyword,
       key,
-      word.startsWith('r') ? null : given,
+      keyword.startsWith('r') ? null : given,
     ]);
-    expect(await its.ask(n1, txn(...parts), model)).toEqual({ type: 'ok', value });
+    expect(await fixture.invoke(n1, txn(...microOps), model)).toEqual({ type: 'ok', value });
   });
 
   test('a transaction whose comparison fails writes nothing', async () => {
-    expect(await its.ask(n1, txn(['if', 'b', 1], ['write', 'b', 2]), 'txn-kv')).toMatchObject({
+    expect(
+      await fixture.invoke(n1, txn(['if', 'b', 1], ['write', 'b', 2]), 'txn-kv'),
+    ).toMatchObject({
       applied: false,
     });
-    expect(await its.ask(n1, read('b'))).toMatchObject({ value: null });
+    expect(await fixture.invoke(n1, read('b'))).toMatchObject({ value: null });
   });
 
   test.each(['root', 'postgres'])(
     'a login as user %s is rejected with a usage error',
     async (user) => {
-      const url = its.cluster().url(n1);
-      const target = its.target.configured?.({ [`${its.target.name}.user`]: user }, [url]);
-      await expect(target?.probe(url, IN_TIME)).rejects.toMatchObject({ code: 'GONG-E467' });
+      const url = fixture.cluster().url(n1);
+      const target = fixture.target.configured?.({ [`${fixture.target.name}.user`]: user }, [url]);
+      await expect(target?.probe(url, GENEROUS_TIMEOUT_NS)).rejects.toMatchObject({
+        code: 'GONG-E467',
+      });
     },
   );
 }
 
-function testDrops(its: Running): void {
+function testDrops(fixture: ClusterFixture): void {
   test.each([
     ['before', 'INSERT', 'fail', 0, []],
     ['before', 'COMMIT', 'info', 0, [1]],
@@ -153,11 +164,11 @@ function testDrops(its: Running): void {
     ['after', 'COMMIT', 'ok', Infinity, [1]],
   ])(
     'a connection that drops %s the response to %s completes as %s',
-    async (when, word, type, bytes, list) => {
+    async (when, keyword, type, bytes, list) => {
       await using proxy = await startRudeServer((socket) => {
-        const server = connect(Number(new URL(its.cluster().url(n1)).port), '127.0.0.1');
+        const server = connect(Number(new URL(fixture.cluster().url(n1)).port), '127.0.0.1');
         let isDue = false;
-        socket.on('data', (chunk: Buffer) => (isDue ||= chunk.includes(word))).pipe(server);
+        socket.on('data', (chunk: Buffer) => (isDue ||= chunk.includes(keyword))).pipe(server);
         socket.on('close', () => server.destroy());
         server.on('error', () => socket.destroy());
         server.on('data', (chunk: Buffer) =>
@@ -165,40 +176,45 @@ function testDrops(its: Running): void {
         );
       });
       const key = `${when} ${type}`;
-      await using client = its.clientOf(proxy.url, 'list-append');
-      expect(await client.invoke(txn(['append', key, 1]), IN_TIME)).toMatchObject({ type });
+      await using client = fixture.clientOf(proxy.url, 'list-append');
+      expect(await client.invoke(txn(['append', key, 1]), GENEROUS_TIMEOUT_NS)).toMatchObject({
+        type,
+      });
       await proxy.idle();
       expect(proxy.accepted()).toBe(1);
-      expect(await its.ask(n1, txn(['r', key, null]), 'list-append')).toMatchObject({
+      expect(await fixture.invoke(n1, txn(['r', key, null]), 'list-append')).toMatchObject({
         value: [['r', key, list]],
       });
-      await client.invoke(txn(), IN_TIME);
+      await client.invoke(txn(), GENEROUS_TIMEOUT_NS);
       expect(proxy.accepted(), 'the next operation reconnects').toBe(2);
     },
   );
 }
 
-function testKill(its: Running): void {
+function testKill(fixture: ClusterFixture): void {
   test('a killed server retains acknowledged writes and exits gracefully on SIGTERM', async () => {
-    const { processes } = its.cluster();
-    expect(await its.ask(n1, write('kept', 3))).toMatchObject({ type: 'ok' });
+    const { processes } = fixture.cluster();
+    expect(await fixture.invoke(n1, write('kept', 3))).toMatchObject({ type: 'ok' });
     await processes.kill(n1);
-    expect(await its.ask(n1, write('kept', 4))).toMatchObject({ type: 'fail' });
+    expect(await fixture.invoke(n1, write('kept', 4))).toMatchObject({ type: 'fail' });
     await processes.start(n1);
-    await its.untilServing(n1);
-    await using client = its.clientOf(its.cluster().url(n1), 'register');
-    expect(await client.invoke(read('kept'), IN_TIME)).toEqual({ type: 'ok', value: 3 });
-    expect(await processes.stop?.(n1, IN_TIME)).toBe(true);
+    await fixture.untilServing(n1);
+    await using client = fixture.clientOf(fixture.cluster().url(n1), 'register');
+    expect(await client.invoke(read('kept'), GENEROUS_TIMEOUT_NS)).toEqual({
+      type: 'ok',
+      value: 3,
+    });
+    expect(await processes.stop?.(n1, GENEROUS_TIMEOUT_NS)).toBe(true);
   });
 }
 
 describe.runIf(await present('postgres'))('PostgreSQL with a standby', () => {
-  const its = running(makePostgresTarget(), POSTGRES_WIRE, 2);
-  testOperations(its);
-  testDrops(its);
+  const fixture = useCluster(makePostgresTarget(), POSTGRES_WIRE, 2);
+  testOperations(fixture);
+  testDrops(fixture);
 
   test('the durability settings are read from the server', async () => {
-    expect(await readSettings(its, its.target)).toEqual({
+    expect(await readSettings(fixture, fixture.target)).toEqual({
       'postgres.fsync': 'on',
       'postgres.synchronous_commit': 'on',
     });
@@ -208,7 +224,7 @@ describe.runIf(await present('postgres'))('PostgreSQL with a standby', () => {
     'the $name target accepts a server that runs the requested isolation level',
     async (target) => {
       const settings = { [`${target.name}.isolation`]: 'repeatable-read' };
-      expect(await readSettings(its, target, settings)).toEqual({});
+      expect(await readSettings(fixture, target, settings)).toEqual({});
     },
   );
 
@@ -216,7 +232,7 @@ describe.runIf(await present('postgres'))('PostgreSQL with a standby', () => {
     const fields = 'SERROR\0C40001\0MTransaction 1 expired or aborted by a conflict\0\0';
     const error = `E\0\0\0${String.fromCodePoint(4 + fields.length)}${fields}`;
     await using proxy = await startRudeServer((socket) => {
-      const server = connect(Number(new URL(its.cluster().url(n1)).port), '127.0.0.1');
+      const server = connect(Number(new URL(fixture.cluster().url(n1)).port), '127.0.0.1');
       socket.on('close', () => server.destroy()).pipe(server);
       server.on('error', () => socket.destroy());
       server.on('data', (chunk: Buffer) =>
@@ -225,61 +241,61 @@ describe.runIf(await present('postgres'))('PostgreSQL with a standby', () => {
     });
     const options = { readMode: 'default', model: 'list-append', inSessions: false };
     await using client = makeYugabyteTarget().connect(proxy.url, options);
-    expect(await client.invoke(txn(['append', 'expired', 1]), IN_TIME)).toEqual({
+    expect(await client.invoke(txn(['append', 'expired', 1]), GENEROUS_TIMEOUT_NS)).toEqual({
       type: 'info',
       error: '40001 Transaction 1 expired or aborted by a conflict',
     });
-    expect(await its.ask(n1, txn(['r', 'expired', null]), 'list-append')).toMatchObject({
+    expect(await fixture.invoke(n1, txn(['r', 'expired', null]), 'list-append')).toMatchObject({
       value: [['r', 'expired', [1]]],
     });
   });
 
   test('a standby rejects writes, serves stale data during a partition, and catches up', async () => {
-    expect(await its.ask(n2, write('cut', 2))).toMatchObject({ type: 'fail' });
+    expect(await fixture.invoke(n2, write('cut', 2))).toMatchObject({ type: 'fail' });
     {
-      await using _cut = await its.cluster().links.cut([{ from: n2, to: n1 }]);
-      expect(await its.ask(n1, write('cut', 1))).toMatchObject({ type: 'ok' });
-      expect(await its.ask(n2, read('cut'))).toEqual({ type: 'ok', value: null });
+      await using _cut = await fixture.cluster().links.cut([{ from: n2, to: n1 }]);
+      expect(await fixture.invoke(n1, write('cut', 1))).toMatchObject({ type: 'ok' });
+      expect(await fixture.invoke(n2, read('cut'))).toEqual({ type: 'ok', value: null });
     }
     await vi.waitFor(
-      async () => expect(await its.ask(n2, read('cut'))).toMatchObject({ value: 1 }),
+      async () => expect(await fixture.invoke(n2, read('cut'))).toMatchObject({ value: 1 }),
       WAIT,
     );
   });
 
   test('pause and kill reach PostgreSQL backends, and no shared memory is leaked', async () => {
-    using session = its.session(n2);
-    const { value } = await session.within(IN_TIME, (query) =>
+    using session = fixture.session(n2);
+    const { value } = await session.within(GENEROUS_TIMEOUT_NS, (query) =>
       query('SELECT pg_backend_pid()::text'),
     );
     const backend = identify(Number(value));
-    const lock = readFileSync(join(its.directory(), 'n2/postgres/data/postmaster.pid'), 'utf8');
+    const lock = readFileSync(join(fixture.directory(), 'n2/postgres/data/postmaster.pid'), 'utf8');
     const id = lock.split('\n')[6]?.split(' ').at(-1);
     const segments = (): string => readFileSync('/proc/sysvipc/shm', 'utf8');
     // A segment that is marked as removed has the key 0.
     const marked = new RegExp(`^ *0 +${id} `, 'm');
     await vi.waitFor(() => expect(segments()).toMatch(marked), WAIT);
-    await its.cluster().processes.pause(n2);
+    await fixture.cluster().processes.pause(n2);
     await vi.waitFor(async () => expect(await isStopped(backend.pid)).toBe(true), WAIT);
-    await its.cluster().processes.kill(n2);
+    await fixture.cluster().processes.kill(n2);
     expect(isAlive(backend)).toBe(false);
     await vi.waitFor(() => expect(segments()).not.toMatch(marked), WAIT);
   });
 
   test('the parent of the data directory keeps its private permissions', () => {
-    expect(statSync(its.directory()).mode & 0o777).toBe(0o700);
+    expect(statSync(fixture.directory()).mode & 0o777).toBe(0o700);
   });
 
-  testKill(its);
+  testKill(fixture);
 });
 
 describe.runIf(await present('mariadb'))('a single MariaDB server', () => {
-  const its = running(makeMariadbTarget(), MYSQL_WIRE, 1);
-  testOperations(its);
-  testDrops(its);
+  const fixture = useCluster(makeMariadbTarget(), MYSQL_WIRE, 1);
+  testOperations(fixture);
+  testDrops(fixture);
 
   test('a commit is durable before it is visible, because the binary log is synced', async () => {
-    expect(await readSettings(its, its.target)).toEqual({
+    expect(await readSettings(fixture, fixture.target)).toEqual({
       'mariadb.snapshotIsolation': 'false',
       'mariadb.galera': 'false',
       'mariadb.syncedBinlog': 'true',
@@ -287,11 +303,11 @@ describe.runIf(await present('mariadb'))('a single MariaDB server', () => {
     });
   });
 
-  testKill(its);
+  testKill(fixture);
 });
 
 describe.runIf(await present('mariadb'))('a Galera cluster of two nodes', () => {
-  const its = running(makeMariadbTarget(), MYSQL_WIRE, 2);
+  const fixture = useCluster(makeMariadbTarget(), MYSQL_WIRE, 2);
   let keys = 0;
 
   test.each([
@@ -303,15 +319,15 @@ describe.runIf(await present('mariadb'))('a Galera cluster of two nodes', () => 
       // An overloaded cluster may briefly lose quorum, so retry the steps.
       await vi.waitFor(async () => {
         const key = `lost-${keys++}`;
-        expect(await its.ask(n1, write(key, 10))).toMatchObject({ type: 'ok' });
-        using session = its.session(n1);
-        const ended = session.within(IN_TIME, async (query) => {
+        expect(await fixture.invoke(n1, write(key, 10))).toMatchObject({ type: 'ok' });
+        using session = fixture.session(n1);
+        const ended = session.within(GENEROUS_TIMEOUT_NS, async (query) => {
           const table = new Table(MYSQL_WIRE, query);
           await query(`SET innodb_snapshot_isolation = ${setting}`);
           await query('BEGIN');
           expect(await table.read(key)).toBe(10);
-          expect(await its.ask(n2, write(key, 20))).toMatchObject({ type: 'ok' });
-          expect(await its.ask(n1, read(key))).toMatchObject({ value: 20 });
+          expect(await fixture.invoke(n2, write(key, 20))).toMatchObject({ type: 'ok' });
+          expect(await fixture.invoke(n1, read(key))).toMatchObject({ value: 20 });
           expect(await table.read(key)).toBe(10);
           await query('UPDATE gong_kv SET v = 11 WHERE k = ?', [key]);
           await query('COMMIT');
@@ -326,12 +342,12 @@ describe.runIf(await present('mariadb'))('a Galera cluster of two nodes', () => 
 
   test('a deadlock error proves a rollback only until the node loses its group', async () => {
     const deadlock = Object.assign(new Error('Deadlock found'), { errno: 1213 });
-    const tunables = { isolation: 'serializable', user: '', database: '', tls: '' } as const;
-    using session = its.session(n1);
+    const config = { isolation: 'serializable', user: '', database: '', tls: '' } as const;
+    using session = fixture.session(n1);
     const check = await vi.waitFor(
       () =>
-        session.within(IN_TIME, async (query) => {
-          const made = await prepareMariadbSession(query, tunables, {
+        session.within(GENEROUS_TIMEOUT_NS, async (query) => {
+          const made = await prepareMariadbSession(query, config, {
             readMode: 'local',
             endpoints: 0,
           });
@@ -340,15 +356,16 @@ describe.runIf(await present('mariadb'))('a Galera cluster of two nodes', () => 
         }),
       WAIT,
     );
-    const isProven = () => session.within(IN_TIME, async (query) => check?.(deadlock, query));
+    const isProven = () =>
+      session.within(GENEROUS_TIMEOUT_NS, async (query) => check?.(deadlock, query));
     {
-      await using _cut = await its.cluster().links.cut([
+      await using _cut = await fixture.cluster().links.cut([
         { from: n1, to: n2 },
         { from: n2, to: n1 },
       ]);
       await vi.waitFor(async () => expect(await isProven().catch(() => false)).toBe(false), WAIT);
     }
-    await its.untilServing(n1);
+    await fixture.untilServing(n1);
     expect(await isProven().catch(() => false)).toBe(false);
   });
 
@@ -357,11 +374,11 @@ describe.runIf(await present('mariadb'))('a Galera cluster of two nodes', () => 
     { from: n2, to: n1 },
   ])('no write is acknowledged while the link from $from to $to is cut', async (link) => {
     await vi.waitFor(
-      async () => expect(await its.ask(n1, write('cut', 1))).toMatchObject({ type: 'ok' }),
+      async () => expect(await fixture.invoke(n1, write('cut', 1))).toMatchObject({ type: 'ok' }),
       WAIT,
     );
-    await using _cut = await its.cluster().links.cut([link]);
-    const { type } = await its.ask(n1, write('cut', 2), 'register', 500 * MILLISECOND);
+    await using _cut = await fixture.cluster().links.cut([link]);
+    const { type } = await fixture.invoke(n1, write('cut', 2), 'register', 500 * MILLISECOND);
     expect(type).not.toBe('ok');
   });
 });

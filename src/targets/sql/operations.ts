@@ -7,16 +7,16 @@ import type { Table } from './table.ts';
 const REGISTER_MODELS = ['register', 'cas-register'];
 
 /** The micro-operations that a transaction may contain, by model. */
-const PARTS: ReadonlyMap<string, readonly string[]> = new Map([
+const MICRO_OPERATIONS: ReadonlyMap<string, readonly string[]> = new Map([
   ['txn-kv', ['if', 'read', 'write', 'delete']],
   ['list-append', ['r', 'append']],
   ['rw-transactions', ['r', 'w']],
 ]);
 
 export const FUNCTIONS: readonly string[] = ['read', 'write', 'cas', 'txn'];
-export const MODELS: readonly string[] = [...REGISTER_MODELS, ...PARTS.keys()];
+export const MODELS: readonly string[] = [...REGISTER_MODELS, ...MICRO_OPERATIONS.keys()];
 
-type Part = readonly [word: string, key: string | number, value: Json];
+type MicroOperation = readonly [word: string, key: string | number, value: Json];
 
 /** Runs the statements of an operation, without BEGIN and COMMIT. */
 export type Operation = (table: Table) => Promise<Completion>;
@@ -24,8 +24,8 @@ export type Operation = (table: Table) => Promise<Completion>;
 /** @throws UserError (`usage`, GONG-E465) for an operation that SQL targets do not support */
 export function operationOf(model: string, invocation: Invocation): Operation {
   const operation = REGISTER_MODELS.includes(model)
-    ? onRegister(invocation)
-    : transactionOf(model, invocation);
+    ? registerOperation(invocation)
+    : transactionOperation(model, invocation);
   if (operation !== undefined) return operation;
   throw unsupportedOperationError(invocation, model, {
     target: 'SQL',
@@ -34,7 +34,7 @@ export function operationOf(model: string, invocation: Invocation): Operation {
   });
 }
 
-function onRegister({ f, key = '', value }: Invocation): Operation | undefined {
+function registerOperation({ f, key = '', value }: Invocation): Operation | undefined {
   if (f === 'read') return async (table) => ({ type: 'ok', value: await table.read(key) });
   if (f === 'write') {
     return async (table) => {
@@ -51,24 +51,28 @@ function onRegister({ f, key = '', value }: Invocation): Operation | undefined {
 }
 
 /** Reads take no explicit locks, so that only the isolation level protects the transaction. */
-function transactionOf(model: string, { f, key: group, value }: Invocation): Operation | undefined {
+function transactionOperation(
+  model: string,
+  { f, key: group, value }: Invocation,
+): Operation | undefined {
   if (f !== 'txn' || !Array.isArray(value)) return undefined;
-  const parts = value as readonly Part[];
-  if (!parts.every(([word]) => PARTS.get(model)?.includes(word) === true)) return undefined;
+  const microOps = value as readonly MicroOperation[];
+  if (!microOps.every(([type]) => MICRO_OPERATIONS.get(model)?.includes(type) === true))
+    return undefined;
   return async (table) => {
-    const done: Part[] = [];
-    for (const [word, name, given] of parts) {
+    const done: MicroOperation[] = [];
+    for (const [type, name, given] of microOps) {
       const key = group === undefined ? String(name) : `${group}/${name}`;
       let result = given;
-      if (word === 'if') {
+      if (type === 'if') {
         // Comparisons come first, so nothing has been written yet.
         const isEqual = isDeepStrictEqual(await table.read(key), given);
         if (!isEqual) return { type: 'ok', value, applied: false };
-      } else if (word === 'r' || word === 'read') {
+      } else if (type === 'r' || type === 'read') {
         result = await (model === 'list-append' ? table.readList(key) : table.read(key));
-      } else if (word === 'append') await table.append(key, given);
-      else await table.write(key, word === 'delete' ? null : given);
-      done.push([word, name, result]);
+      } else if (type === 'append') await table.append(key, given);
+      else await table.write(key, type === 'delete' ? null : given);
+      done.push([type, name, result]);
     }
     return { type: 'ok', value: done };
   };

@@ -24,7 +24,7 @@ export type Tunables = Readonly<Record<string, string>> & {
   readonly tls: string;
 };
 
-const NAME: Form<string> = {
+const IDENTIFIER: Form<string> = {
   form: 'a name without a colon or control characters',
   parse: (text) => (/^[^:\p{Cc}]+$/u.test(text) ? text : undefined),
 };
@@ -44,8 +44,8 @@ export function sqlSettings({
   const definitions = {
     isolation: { type: oneOf(levels), default: levels.at(-1) ?? '', help: 'the isolation level' },
     ...Object.fromEntries(extra),
-    user: { type: NAME, default: OWN_NAME, help: 'the database user' },
-    database: { type: NAME, default: OWN_NAME, help: 'the database name' },
+    user: { type: IDENTIFIER, default: OWN_NAME, help: 'the database user' },
+    database: { type: IDENTIFIER, default: OWN_NAME, help: 'the database name' },
     tls: { type: oneOf(['false', 'true']), default: 'false', help: 'whether clients use TLS' },
   };
   const passwordFix = `put the password in the environment variable ${wire.passwordVariable}; settings are saved with the run`;

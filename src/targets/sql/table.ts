@@ -13,12 +13,12 @@ export class Table {
   }
 
   async read(key: string): Promise<Json> {
-    return parsed((await this.#text(key)) ?? 'null');
+    return parseValue((await this.#text(key)) ?? 'null');
   }
 
   /** A list is stored with a comma before each element. */
   async readList(key: string): Promise<Json> {
-    return parsed(`[${((await this.#text(key)) ?? '').replace(/^,/, '')}]`);
+    return parseValue(`[${((await this.#text(key)) ?? '').replace(/^,/, '')}]`);
   }
 
   async append(key: string, element: Json): Promise<void> {
@@ -59,7 +59,7 @@ export class Table {
 }
 
 /** Invalid JSON is recorded as a string, so that the checker reports it as never written. */
-function parsed(text: string): Json {
+function parseValue(text: string): Json {
   const value = tryParseJson(text) as Json | undefined;
   return value === undefined ? text : value;
 }

@@ -25,7 +25,7 @@ import { requireOwnLogin, type SettingsOwner, sqlSettings, type Tunables } from 
 import { Table } from './table.ts';
 import type { Query } from './wire.ts';
 
-type Launch = (request: LaunchRequest, tunables: Tunables) => LaunchSpec;
+type Launch = (request: LaunchRequest, config: Tunables) => LaunchSpec;
 
 /** The guarantee that a system's documentation gives for its settings. */
 export interface Documented {
@@ -60,7 +60,7 @@ export const CRASH_FAULTS: readonly string[] = ['kill', 'power', 'memory', 'exec
 export interface SqlSystem extends SettingsOwner {
   readonly portDefault: number;
   readonly readModes?: readonly string[];
-  documented(tunables: Tunables, deployment: Deployment): Documented;
+  documented(config: Tunables, deployment: Deployment): Documented;
   /**
    * Sets up a client's session: its isolation level, at least.
    *
@@ -68,7 +68,7 @@ export interface SqlSystem extends SettingsOwner {
    */
   prepare(
     query: Query,
-    tunables: Tunables,
+    config: Tunables,
     client: { readonly readMode: string; readonly endpoints: number },
   ): Promise<RollbackCheck | undefined>;
   readVersion(query: Query): Promise<string | undefined>;
@@ -77,19 +77,15 @@ export interface SqlSystem extends SettingsOwner {
    *
    * @param explicit - the settings that the user passed
    */
-  readSettings?(
-    query: Query,
-    tunables: Tunables,
-    explicit: ServerSettings,
-  ): Promise<ServerSettings>;
+  readSettings?(query: Query, config: Tunables, explicit: ServerSettings): Promise<ServerSettings>;
   /** See `Target.answersAlone`. */
-  answersAlone?(tunables: Tunables): boolean;
+  answersAlone?(config: Tunables): boolean;
   /** Defined for a system whose standbys connect to one primary. */
   readonly isStandby?: (query: Query) => Promise<boolean>;
   /** Defined for a system with failover, where only the primary serves clients. */
   readonly failover?: {
     status(query: Query): Promise<NodeStatus>;
-    timeoutNs(tunables: Tunables): number;
+    timeoutNs(config: Tunables): number;
   };
   /** Undefined for a system that can be tested only through `--endpoints`. */
   readonly launch?: Launch;
@@ -97,7 +93,7 @@ export interface SqlSystem extends SettingsOwner {
   readonly fatalPatterns?: readonly RegExp[];
   /** See `Target.remarks`. */
   remarks?(
-    tunables: Tunables,
+    config: Tunables,
     run: { readonly nodes: number; readonly isLaunched: boolean },
   ): readonly string[];
 }
@@ -109,44 +105,44 @@ export function sqlTarget(
   endpoints?: readonly string[],
 ): Target {
   const { name, wire, portDefault, launch, launchInContainer } = system;
-  const tunables = sqlSettings(system).parse(settings);
+  const config = sqlSettings(system).parse(settings);
   const isLaunched = endpoints === undefined;
   for (const url of endpoints ?? []) requireAddressOnly(system, url);
   /** URLs of nodes that have accepted the login. */
   const admitted = new Set<string>();
-  const reach = (url: string): ConnectionOptions => {
-    const { user, database, tls } = tunables;
+  const connectionOptions = (url: string): ConnectionOptions => {
+    const { user, database, tls } = config;
     const password = isLaunched ? '' : (process.env[wire.passwordVariable] ?? '');
     return { url, portDefault, wire, login: { user, database, password, hasTls: tls === 'true' } };
   };
-  const launching = (how: Launch) => (request: LaunchRequest) => {
-    const its = sqlSettings(system).parse(request.settings);
-    requireOwnLogin(name, its);
-    return how(request, its);
+  const withParsedSettings = (how: Launch) => (request: LaunchRequest) => {
+    const launchConfig = sqlSettings(system).parse(request.settings);
+    requireOwnLogin(name, launchConfig);
+    return how(request, launchConfig);
   };
   return {
     name,
     readModes: system.readModes ?? ['default'],
     functions: FUNCTIONS,
     isolation: { setting: `${name}.isolation`, levels: system.levels },
-    ...leadershipOf(system),
+    ...leadershipOptions(system),
     // Nodes copy their data from each other, one at a time.
     startNsMax: 90 * SECOND,
-    answersAlone: system.answersAlone?.(tunables) ?? false,
+    answersAlone: system.answersAlone?.(config) ?? false,
     onlyFollowersDial: system.isStandby !== undefined,
     fatalPatterns: system.fatalPatterns ?? [],
-    remarks: (_, nodes = 1) => system.remarks?.(tunables, { nodes, isLaunched }) ?? [],
-    promises: (context) => promiseOf(system, context),
-    ...(launch && { launch: launching(launch) }),
+    remarks: (_, nodes = 1) => system.remarks?.(config, { nodes, isLaunched }) ?? [],
+    promises: (context) => buildPromise(system, context),
+    ...(launch && { launch: withParsedSettings(launch) }),
     ...(launchInContainer && {
-      container: { image: name, switchesUser: true, launch: launching(launchInContainer) },
+      container: { image: name, switchesUser: true, launch: withParsedSettings(launchInContainer) },
     }),
     configured: (...run) => sqlTarget(system, ...run),
     resolveSettings: sqlSettings(system).resolve,
     async probe(url, timeoutNs): Promise<NodeStatus | ProbeFailure> {
       try {
-        using connection = new Connection(reach(url));
-        const status = await connection.within(timeoutNs, (query) => statusOf(system, query));
+        using connection = new Connection(connectionOptions(url));
+        const status = await connection.within(timeoutNs, (query) => readStatus(system, query));
         admitted.add(url);
         return status;
       } catch (error) {
@@ -157,26 +153,28 @@ export function sqlTarget(
       }
     },
     serverVersion: (url, timeoutNs) =>
-      inspectServer(name, { ...reach(url), timeoutNs }, (query) => system.readVersion(query)),
+      inspectServer(name, { ...connectionOptions(url), timeoutNs }, (query) =>
+        system.readVersion(query),
+      ),
     ...(system.readSettings && {
       async readServerSettings({ endpoints: urls, explicitSettings, timeoutNs }) {
         const read = async (query: Query): Promise<ServerSettings> =>
-          (await system.readSettings?.(query, tunables, stripPrefix(name, explicitSettings))) ?? {};
+          (await system.readSettings?.(query, config, stripPrefix(name, explicitSettings))) ?? {};
         const servers = await Promise.all(
-          urls.map((url) => inspectServer(name, { ...reach(url), timeoutNs }, read)),
+          urls.map((url) => inspectServer(name, { ...connectionOptions(url), timeoutNs }, read)),
         );
-        return mergeServerSettings(name, servers, Object.keys(tunables));
+        return mergeServerSettings(name, servers, Object.keys(config));
       },
     }),
     connect(url, { readMode, model }) {
       const client = { readMode, endpoints: endpoints?.length ?? 0 };
-      const prepare = (query: Query) => system.prepare(query, tunables, client);
-      return connectTo({ ...reach(url), prepare }, model);
+      const prepare = (query: Query) => system.prepare(query, config, client);
+      return connectTo({ ...connectionOptions(url), prepare }, model);
     },
   };
 }
 
-function leadershipOf(system: SqlSystem): Partial<Target> {
+function leadershipOptions(system: SqlSystem): Partial<Target> {
   const { failover } = system;
   if (failover === undefined) return { nodesDefault: () => 1 };
   return {
@@ -187,7 +185,7 @@ function leadershipOf(system: SqlSystem): Partial<Target> {
   };
 }
 
-function promiseOf(system: SqlSystem, context: PromiseContext): ConsistencyPromise {
+function buildPromise(system: SqlSystem, context: PromiseContext): ConsistencyPromise {
   const { settings, readMode, model, nodes = 1, serverSettings = {} } = context;
   const deployment = { nodes, readMode, model, servers: stripPrefix(system.name, serverSettings) };
   const documented = system.documented(sqlSettings(system).parse(settings), deployment);
@@ -207,7 +205,7 @@ function promiseOf(system: SqlSystem, context: PromiseContext): ConsistencyPromi
 }
 
 /** A node serves once it has the table, which the first probe of a writable node creates. */
-async function statusOf(
+async function readStatus(
   { wire, isStandby, failover }: SqlSystem,
   query: Query,
 ): Promise<NodeStatus> {

@@ -39,8 +39,8 @@ export interface StepwiseParts {
 }
 
 /** Creates a client whose operations take several requests, at most one with a visible effect. */
-export function stepwiseClient(parts: StepwiseParts): Client {
-  const { target, model, models, connection, perform } = parts;
+export function stepwiseClient(options: StepwiseParts): Client {
+  const { target, model, models, connection, perform } = options;
   return {
     async invoke(invocation, deadlineNs) {
       const call = models.includes(model) ? callOf(model, invocation) : undefined;

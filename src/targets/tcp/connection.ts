@@ -28,7 +28,7 @@ export interface Protocol<Reply> {
   read(from: Buffer): Frame<Reply> | 'malformed' | undefined;
 }
 
-interface Asked<Reply> {
+interface PendingRequest<Reply> {
   readonly request: string | Uint8Array;
   readonly resolve: (exchange: Exchange<Reply>) => void;
   readonly timer: NodeJS.Timeout;
@@ -40,26 +40,26 @@ interface Asked<Reply> {
  * one request at a time and never retries, unlike npm clients after a lost connection.
  */
 export class FramedConnection<Reply> implements AsyncDisposable {
-  readonly #place: Place;
+  readonly #address: Place;
   readonly #protocol: Protocol<Reply>;
   #socket: Socket | undefined;
   #received: Buffer = Buffer.alloc(0);
-  #asked: Asked<Reply> | undefined;
+  #pending: PendingRequest<Reply> | undefined;
 
   /** @param url - only the host and port are used */
   constructor(url: string, protocol: Protocol<Reply>) {
     const { hostname, port } = new URL(url);
     const host = hostname.replace(/^\[|\]$/g, '');
-    this.#place = { host, port: port === '' ? protocol.portDefault : Number(port) };
+    this.#address = { host, port: port === '' ? protocol.portDefault : Number(port) };
     this.#protocol = protocol;
   }
 
   /** Never rejects. @param deadlineNs - the timeout from now, including the time to connect */
   send(request: string | Uint8Array, deadlineNs: number): Promise<Exchange<Reply>> {
-    assert(this.#asked === undefined, 'a connection has one request at a time');
+    assert(this.#pending === undefined, 'a connection has one request at a time');
     const { promise, resolve } = Promise.withResolvers<Exchange<Reply>>();
-    const timer = setTimeout(() => this.#lose('no answer in time'), deadlineNs / MILLISECOND);
-    this.#asked = { request, resolve, timer, isSent: false };
+    const timer = setTimeout(() => this.#fail('no answer in time'), deadlineNs / MILLISECOND);
+    this.#pending = { request, resolve, timer, isSent: false };
     if (this.#socket === undefined) this.#socket = this.#open();
     else this.#write();
     return promise;
@@ -68,53 +68,53 @@ export class FramedConnection<Reply> implements AsyncDisposable {
   /** Closes the socket, which ends any pending request. */
   async [Symbol.asyncDispose](): Promise<void> {
     const socket = this.#socket;
-    this.#lose('the client closed the connection');
+    this.#fail('the client closed the connection');
     if (socket === undefined || socket.closed) return;
     await new Promise<void>((resolve) => void socket.once('close', () => resolve()));
   }
 
   #open(): Socket {
-    const socket = connect({ ...this.#place, noDelay: true });
+    const socket = connect({ ...this.#address, noDelay: true });
     this.#received = Buffer.alloc(0);
     // Ignore events from a socket that has been discarded.
     const isCurrent = (): boolean => this.#socket === socket;
     socket.once('connect', () => isCurrent() && this.#write());
-    socket.on('data', (chunk: Buffer) => isCurrent() && this.#take(chunk));
-    socket.on('error', (error) => isCurrent() && this.#lose(error.message || error.name));
-    socket.on('close', () => isCurrent() && this.#lose('the server closed the connection'));
+    socket.on('data', (chunk: Buffer) => isCurrent() && this.#receive(chunk));
+    socket.on('error', (error) => isCurrent() && this.#fail(error.message || error.name));
+    socket.on('close', () => isCurrent() && this.#fail('the server closed the connection'));
     return socket;
   }
 
   #write(): void {
-    if (this.#asked === undefined) return;
+    if (this.#pending === undefined) return;
     // From here on, any failure leaves the outcome unknown.
-    this.#asked.isSent = true;
-    this.#socket?.write(this.#asked.request);
+    this.#pending.isSent = true;
+    this.#socket?.write(this.#pending.request);
   }
 
-  #take(chunk: Buffer): void {
-    if (this.#asked === undefined) return this.#lose('unsolicited response');
+  #receive(chunk: Buffer): void {
+    if (this.#pending === undefined) return this.#fail('unsolicited response');
     this.#received = Buffer.concat([this.#received, chunk]);
     const frame = this.#protocol.read(this.#received);
     if (frame === undefined) return;
-    if (frame === 'malformed') return this.#lose(`invalid ${this.#protocol.name} response`);
+    if (frame === 'malformed') return this.#fail(`invalid ${this.#protocol.name} response`);
     const isAll = frame.bytes === this.#received.length;
     this.#received = Buffer.alloc(0);
-    if (!isAll) return this.#lose('second response to one request');
+    if (!isAll) return this.#fail('second response to one request');
     this.#end({ type: 'reply', reply: frame.reply });
   }
 
-  #lose(error: string): void {
+  #fail(error: string): void {
     this.#socket?.destroy();
     this.#socket = undefined;
-    if (this.#asked === undefined) return;
-    this.#end({ type: this.#asked.isSent ? 'maybe-sent' : 'never-sent', error });
+    if (this.#pending === undefined) return;
+    this.#end({ type: this.#pending.isSent ? 'maybe-sent' : 'never-sent', error });
   }
 
   #end(exchange: Exchange<Reply>): void {
-    const asked = this.#asked;
-    this.#asked = undefined;
-    clearTimeout(asked?.timer);
-    asked?.resolve(exchange);
+    const pending = this.#pending;
+    this.#pending = undefined;
+    clearTimeout(pending?.timer);
+    pending?.resolve(exchange);
   }
 }

@@ -56,15 +56,15 @@ export function answerText(status: number, body: string, headers: string = ''): 
 
 /** Starts a server that gives each request the next scripted response, then drops connections. */
 export function startAnswering(
-  answers: readonly (string | ((socket: net.Socket) => void))[],
+  responses: readonly (string | ((socket: net.Socket) => void))[],
 ): Promise<RudeServer> {
   let next = 0;
   return startRudeServer((socket) => {
     socket.on('data', () => {
-      const answer = answers[next++];
-      if (typeof answer === 'string') socket.write(answer);
-      else if (answer === undefined) socket.destroy();
-      else answer(socket);
+      const response = responses[next++];
+      if (typeof response === 'string') socket.write(response);
+      else if (response === undefined) socket.destroy();
+      else response(socket);
     });
   });
 }

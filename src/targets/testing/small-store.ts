@@ -63,7 +63,7 @@ class Store {
   readonly counts: { reads: number; writes: number; cas: number } = { reads: 0, writes: 0, cas: 0 };
   readonly #planted: PlantedFaults;
   readonly #values = new Map<string, string>();
-  readonly #beganMs = performance.now();
+  readonly #startedMs = performance.now();
   #operations = 0;
 
   constructor(planted: PlantedFaults) {
@@ -82,11 +82,11 @@ class Store {
         return;
       }
       const act = (): void => {
-        const answer = this.#answer(request, Buffer.concat(chunks).toString('utf8'));
-        response.writeHead(answer.status, { 'content-type': 'text/plain' });
+        const result = this.#answer(request, Buffer.concat(chunks).toString('utf8'));
+        response.writeHead(result.status, { 'content-type': 'text/plain' });
         if (this.#operations >= dieAfter) {
           response.write('', () => process.exit(1));
-        } else response.end(answer.body ?? '');
+        } else response.end(result.body ?? '');
       };
       const waitMs = this.#stallLeftMs() + (this.#planted.serviceMs ?? 0);
       if (waitMs === 0) act();
@@ -95,9 +95,9 @@ class Store {
   }
 
   #answer(request: IncomingMessage, body: string): { status: number; body?: string } {
-    const [, room, key = '', verb] = (request.url ?? '').split('/');
-    if (room === 'health') return { status: 200, body: JSON.stringify(this.counts) };
-    if (room !== 'kv' || key === '') return { status: 400 };
+    const [, route, key = '', verb] = (request.url ?? '').split('/');
+    if (route === 'health') return { status: 200, body: JSON.stringify(this.counts) };
+    if (route !== 'kv' || key === '') return { status: 400 };
     this.#operations++;
     if (request.method === 'GET') {
       this.counts.reads++;
@@ -125,7 +125,7 @@ class Store {
   #stallLeftMs(): number {
     const { stall } = this.#planted;
     if (stall === undefined) return 0;
-    const phaseMs = (performance.now() - this.#beganMs) % stall.everyMs;
+    const phaseMs = (performance.now() - this.#startedMs) % stall.everyMs;
     // The stall is at the end of each period, so that a run can start.
     return phaseMs < stall.everyMs - stall.forMs ? 0 : stall.everyMs - phaseMs;
   }

@@ -36,9 +36,9 @@ export class ThreeNodes implements AsyncDisposable {
 
   async start(): Promise<void> {
     const { path } = this.#closing.use(await mkdtempDisposable(join(tmpdir(), 'gong-nodes-')));
-    const places = { dataDir: join(path, 'data with spaces'), logDir: join(path, 'logs') };
+    const directories = { dataDir: join(path, 'data with spaces'), logDir: join(path, 'logs') };
     const options = { target: this.#target, nodes: 3, settings: {}, clusterId: 'test' };
-    this.#started = this.#closing.use(await launchLocalCluster({ ...options, ...places }));
+    this.#started = this.#closing.use(await launchLocalCluster({ ...options, ...directories }));
   }
 
   /** Waits until the given nodes agree on the term of a leader among them. */
@@ -109,8 +109,8 @@ export class ThreeNodes implements AsyncDisposable {
   isolate(node: NodeId): Promise<AsyncDisposable> {
     const { nodes, links } = this.#cluster;
     const all = nodes.flatMap((from) => nodes.map((to) => ({ from, to })));
-    const its = all.filter(({ from, to }) => (from === node) !== (to === node));
-    return defined(links, 'the cluster has link proxies').cut(its);
+    const item = all.filter(({ from, to }) => (from === node) !== (to === node));
+    return defined(links, 'the cluster has link proxies').cut(item);
   }
 
   [Symbol.asyncDispose](): Promise<void> {

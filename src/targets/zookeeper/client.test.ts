@@ -6,35 +6,35 @@ import { startAnswering } from '../testing/rude-server.ts';
 import { makeZooKeeperTarget } from './index.ts';
 import { type Field, packetOf } from './jute.ts';
 
-type Answer = (socket: Socket) => void;
+type ScriptedResponse = (socket: Socket) => void;
 
 const target = makeZooKeeperTarget();
-const IN_TIME = 60 * SECOND;
+const GENEROUS_TIMEOUT_NS = 60 * SECOND;
 /** The Stat record of a znode with version 7. */
 const STAT = [0n, 0n, 0n, 0n, 7, 0, 0, 0n, 0, 0, 0n];
 const WRITTEN = packetOf([1, 0n, 0, ...STAT]);
 
 const send =
-  (...fields: readonly Field[]): Answer =>
+  (...fields: readonly Field[]): ScriptedResponse =>
   (socket) =>
     socket.write(packetOf(fields));
 const SESSION = send(0, 30_000, 1n, 'password');
 const CHECKED = send(1, 0n, 0, 13, false, 0, -1, true, -1);
-const drop: Answer = (socket) => socket.destroy();
+const drop: ScriptedResponse = (socket) => socket.destroy();
 
-async function clientOf(answers: readonly Answer[], readMode: string = 'sync') {
-  const server = await startAnswering(answers);
+async function clientOf(responses: readonly ScriptedResponse[], readMode: string = 'sync') {
+  const server = await startAnswering(responses);
   const client = target.connect(server.url, { readMode, model: 'cas-register', inSessions: false });
   onTestFinished(async () => {
     await client[Symbol.asyncDispose]();
     await server[Symbol.asyncDispose]();
   });
-  const invoke = (f: string, value: Json = null, deadlineNs: number = IN_TIME) =>
+  const invoke = (f: string, value: Json = null, deadlineNs: number = GENEROUS_TIMEOUT_NS) =>
     client.invoke({ f, key: 'k', value }, deadlineNs);
   return { server, invoke };
 }
 
-test.each<[string, string, Answer]>([
+test.each<[string, string, ScriptedResponse]>([
   ['info', 'a disconnect before the response', drop],
   ['info', 'a disconnect during the response', (socket) => socket.end(WRITTEN.subarray(0, 30))],
   ['info', 'a response without a body', send(1, 0n, 0)],
@@ -42,28 +42,28 @@ test.each<[string, string, Answer]>([
   ['info', 'SessionExpired', send(1, 0n, -112)],
   ['info', 'an unknown error code', send(1, 0n, -999)],
   ['fail', 'NoAuth', send(1, 0n, -102)],
-])('a ZooKeeper write completes as %s after %s, and is not retried', async (type, _, answer) => {
-  const { server, invoke } = await clientOf([SESSION, answer]);
+])('a ZooKeeper write completes as %s after %s, and is not retried', async (type, _, response) => {
+  const { server, invoke } = await clientOf([SESSION, response]);
   expect(await invoke('write', 5)).toMatchObject({ type });
   expect([server.seen.length, server.accepted()]).toEqual([2, 1]);
 });
 
-test.each<[string, Answer, number]>([
-  ['drops the connection', drop, IN_TIME],
-  ['refuses', send(0, 0, 0n, ''), IN_TIME],
-  ['speaks HTTP', (socket) => socket.write('HTTP/1.1 400\r\n'), IN_TIME],
+test.each<[string, ScriptedResponse, number]>([
+  ['drops the connection', drop, GENEROUS_TIMEOUT_NS],
+  ['refuses', send(0, 0, 0n, ''), GENEROUS_TIMEOUT_NS],
+  ['speaks HTTP', (socket) => socket.write('HTTP/1.1 400\r\n'), GENEROUS_TIMEOUT_NS],
   ['is silent', () => {}, 50 * MILLISECOND],
 ])(
   'a write is not sent when the server %s instead of granting a session',
-  async (_, answer, ns) => {
-    const { server, invoke } = await clientOf([answer]);
+  async (_, response, ns) => {
+    const { server, invoke } = await clientOf([response]);
     expect(await invoke('write', 5, ns)).toMatchObject({ type: 'fail' });
     expect(server.seen.join()).not.toContain('/gong');
   },
 );
 
 test('a disconnect after the response does not change the result, and a new session is opened', async () => {
-  const last: Answer = (socket) => socket.end(WRITTEN);
+  const last: ScriptedResponse = (socket) => socket.end(WRITTEN);
   const { server, invoke } = await clientOf([SESSION, last, SESSION, last]);
   expect(await invoke('write', 5)).toEqual({ type: 'ok', value: 5 });
   await server.idle();
@@ -71,7 +71,7 @@ test('a disconnect after the response does not change the result, and a new sess
   expect(server.seen).toHaveLength(4);
 });
 
-test.each<[string, number[], Answer[]]>([
+test.each<[string, number[], ScriptedResponse[]]>([
   ['local', [4], []],
   ['sync', [9, 4], [send(1, 0n, 0, '/')]],
   ['quorum', [14, 4], [CHECKED]],
@@ -101,7 +101,7 @@ test.each([
   ['not currently serving requests\n', { failure: 'not currently serving requests' }],
 ])('the ZooKeeper probe parses the srvr output %j', async (text, status) => {
   await using server = await startAnswering([(socket) => socket.end(text)]);
-  expect(await target.probe(server.url, IN_TIME)).toEqual(status);
+  expect(await target.probe(server.url, GENEROUS_TIMEOUT_NS)).toEqual(status);
 });
 
 test('zookeeper.tickTime resolves to milliseconds, and invalid settings are rejected', () => {

@@ -31,17 +31,17 @@ export function connectTo(url: string, { readMode, model }: ConnectOptions): Cli
   });
 }
 
-function perform(ask: Ask, call: Call, barrier: Barrier): Promise<Attempted> | undefined {
-  if (call.type === 'read') return read(ask, pathOf(call.key), barrier);
+function perform(send: Ask, call: Call, barrier: Barrier): Promise<Attempted> | undefined {
+  if (call.type === 'read') return read(send, pathOf(call.key), barrier);
   const { command } = call;
   if (!('key' in command)) return undefined;
   const path = pathOf(command.key);
-  if (command.type === 'put') return write(ask, path, command.value);
-  if (command.type === 'delete') return write(ask, path, null);
-  if (command.type === 'cas') return compareAndSet(ask, path, command);
-  if (command.type === 'enqueue') return enqueue(ask, path, command.element);
-  if (command.type === 'dequeue') return dequeue(ask, path);
-  if (command.type === 'acquire') return acquire(ask, path, command.ttlMs);
-  if (command.type === 'renew') return renew(ask, path, command);
-  return command.type === 'release' ? release(ask, path, command.token) : undefined;
+  if (command.type === 'put') return write(send, path, command.value);
+  if (command.type === 'delete') return write(send, path, null);
+  if (command.type === 'cas') return compareAndSet(send, path, command);
+  if (command.type === 'enqueue') return enqueue(send, path, command.element);
+  if (command.type === 'dequeue') return dequeue(send, path);
+  if (command.type === 'acquire') return acquire(send, path, command.ttlMs);
+  if (command.type === 'renew') return renew(send, path, command);
+  return command.type === 'release' ? release(send, path, command.token) : undefined;
 }

@@ -8,7 +8,7 @@ import { zooKeeperNode } from './launch.ts';
 import { probe } from './probe.ts';
 import { INIT_LIMIT, resolveSettings, SYNC_LIMIT, tickTimeMs } from './settings.ts';
 
-const KEEPER = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
+const WRAPPER_PATH = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
 
 /** Creates the ZooKeeper target, which uses the native wire protocol. */
 export function makeZooKeeperTarget(): Target & LaunchableTarget {
@@ -28,8 +28,8 @@ export function makeZooKeeperTarget(): Target & LaunchableTarget {
     promises: ({ readMode, model = 'register' }) =>
       promises(model.endsWith('register') ? readMode : 'quorum'),
     launch(request) {
-      const kept = zooKeeperNode(request, requireProgram('zookeeper', request.version));
-      return { command: process.execPath, args: [KEEPER, JSON.stringify(kept)], env: {} };
+      const launch = zooKeeperNode(request, requireProgram('zookeeper', request.version));
+      return { command: process.execPath, args: [WRAPPER_PATH, JSON.stringify(launch)], env: {} };
     },
     resolveSettings,
     // Followers must detect the failure, elect a new leader and join it.

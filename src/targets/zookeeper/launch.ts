@@ -80,7 +80,7 @@ export function zooKeeperNode(request: LaunchRequest, program: FoundProgram): Ke
     files: {
       'data/myid': [String(idOf(node))],
       hosts: [`${server} ${node}`, ...peers.map((peer) => `${peer.host} ${peer.name}`)],
-      'zoo.cfg': configOf(request),
+      'zoo.cfg': buildConfig(request),
     },
     relay: isDirect
       ? undefined
@@ -105,7 +105,7 @@ function serverPorts({ common, peers, peerPort }: LaunchRequest, node: NodeId): 
   return { quorum, election: quorum - 1 };
 }
 
-function configOf(request: LaunchRequest): readonly string[] {
+function buildConfig(request: LaunchRequest): readonly string[] {
   const { host, clientPort, initial, settings } = request;
   const tickMs = tickTimeMs(settings);
   return [

@@ -19,16 +19,16 @@ import {
 import { type Ask, type Result, valueOf } from './session.ts';
 import { askWithNode } from './tree.ts';
 
-const HOLDER = 'holder-';
+const HOLDER_PREFIX = 'holder-';
 const SEQUENCE_DIGITS = 10;
 
-export async function acquire(ask: Ask, path: string, ttlMs: number): Promise<Attempted> {
-  valueOf(await ask(EMPTY_WRITE));
+export async function acquire(send: Ask, path: string, ttlMs: number): Promise<Attempted> {
+  valueOf(await send(EMPTY_WRITE));
   // Each grant increments the lock znode's version, so only one of two racing clients wins.
-  const { content: holders, version } = valueOf(await askWithNode(ask, path, getChildren(path)));
+  const { content: holders, version } = valueOf(await askWithNode(send, path, getChildren(path)));
   const guards: Request<unknown>[] = [setData(path, '', version)];
   for (const name of holders) {
-    const found = await ask(getData(`${path}/${name}`));
+    const found = await send(getData(`${path}/${name}`));
     // The lock was held a moment ago, during this operation.
     if (found === 'NoNode') return NOT_APPLIED;
     const lease = valueOf(found);
@@ -36,23 +36,23 @@ export async function acquire(ask: Ask, path: string, ttlMs: number): Promise<At
     // A concurrent renewal changes this version, so the holder retains the lock.
     guards.push(remove(`${path}/${name}`, lease.version));
   }
-  const grant = create(`${path}/${HOLDER}`, leaseEnd(ttlMs), 'sequential');
-  const granted = await ask(multi(guards, grant));
+  const grant = create(`${path}/${HOLDER_PREFIX}`, leaseEnd(ttlMs), 'sequential');
+  const granted = await send(multi(guards, grant));
   // Another client acquired or renewed the lock meanwhile, so it was held during this operation.
   if (granted === 'BadVersion') return NOT_APPLIED;
   return done(Number(valueOf(granted).slice(-SEQUENCE_DIGITS)));
 }
 
 export async function renew(
-  ask: Ask,
+  send: Ask,
   path: string,
   { token, ttlMs }: { readonly token: number; readonly ttlMs: number },
 ): Promise<Attempted> {
-  return ifHeld(await ask(setData(holderPath(path, token), leaseEnd(ttlMs), ANY_VERSION)));
+  return ifHeld(await send(setData(holderPath(path, token), leaseEnd(ttlMs), ANY_VERSION)));
 }
 
-export async function release(ask: Ask, path: string, token: number): Promise<Attempted> {
-  return ifHeld(await ask(remove(holderPath(path, token), ANY_VERSION)));
+export async function release(send: Ask, path: string, token: number): Promise<Attempted> {
+  return ifHeld(await send(remove(holderPath(path, token), ANY_VERSION)));
 }
 
 function ifHeld(result: Result<unknown>): Attempted {
@@ -62,7 +62,7 @@ function ifHeld(result: Result<unknown>): Attempted {
 }
 
 function holderPath(path: string, token: number): string {
-  return `${path}/${HOLDER}${String(token).padStart(SEQUENCE_DIGITS, '0')}`;
+  return `${path}/${HOLDER_PREFIX}${String(token).padStart(SEQUENCE_DIGITS, '0')}`;
 }
 
 function leaseEnd(ttlMs: number): string {

@@ -5,26 +5,26 @@ import { ANY_VERSION, create, EMPTY_WRITE, getChildren, getData, remove } from '
 import { type Ask, valueOf } from './session.ts';
 import { askWithNode } from './tree.ts';
 
-export async function enqueue(ask: Ask, path: string, element: string): Promise<Attempted> {
-  valueOf(await askWithNode(ask, path, create(`${path}/element-`, element, 'sequential')));
+export async function enqueue(send: Ask, path: string, element: string): Promise<Attempted> {
+  valueOf(await askWithNode(send, path, create(`${path}/element-`, element, 'sequential')));
   return done();
 }
 
 /** The client that deletes a child has dequeued it. Children are tried from oldest to newest. */
-export async function dequeue(ask: Ask, path: string): Promise<Attempted> {
-  valueOf(await ask(EMPTY_WRITE));
-  const listed = await ask(getChildren(path));
+export async function dequeue(send: Ask, path: string): Promise<Attempted> {
+  valueOf(await send(EMPTY_WRITE));
+  const listed = await send(getChildren(path));
   const names = listed === 'NoNode' ? [] : valueOf(listed).content;
   if (names.length === 0) return done(null);
   for (const name of names) {
-    const element = await ask(getData(`${path}/${name}`));
+    const element = await send(getData(`${path}/${name}`));
     if (element === 'NoNode') continue;
     const { content } = valueOf(element);
-    const removed = await ask(remove(`${path}/${name}`, ANY_VERSION));
+    const removed = await send(remove(`${path}/${name}`, ANY_VERSION));
     if (removed === 'NoNode') continue;
     valueOf(removed);
     return done(content);
   }
   // Other clients took all listed elements, but more may have arrived. Retry until the deadline.
-  return dequeue(ask, path);
+  return dequeue(send, path);
 }

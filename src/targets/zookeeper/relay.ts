@@ -38,32 +38,35 @@ export function startRelay(plan: RelayPlan): Promise<Server[]> {
       }),
     ),
   );
-  const incoming = relay(plan.behindLinks, (socket) => toServer(socket.setNoDelay(), plan));
+  const incoming = relay(plan.behindLinks, (socket) => connectToServer(socket.setNoDelay(), plan));
   return Promise.all([...outgoing, incoming]);
 }
 
 /** Connects to the quorum or election port, depending on the connection's first bytes. */
-async function toServer(socket: Socket, { server, ports, peers }: RelayPlan): Promise<Socket> {
-  const start = await take(socket, GREETING_BYTES);
+async function connectToServer(
+  socket: Socket,
+  { server, ports, peers }: RelayPlan,
+): Promise<Socket> {
+  const start = await readExactly(socket, GREETING_BYTES);
   if (start[0] !== ELECTION_FIRST_BYTE) {
-    return beginWith(await openLeader({ host: server, port: ports.quorum }), start);
+    return sendPrefix(await openLeader({ host: server, port: ports.quorum }), start);
   }
   // Rewrite the greeting's address: the server connects back to it, and must use the link.
-  await take(socket, (await take(socket, 4)).readUInt32BE());
+  await readExactly(socket, (await readExactly(socket, 4)).readUInt32BE());
   const caller = peers.find(({ id }) => id === Number(start.readBigInt64BE(8)));
   if (caller === undefined) throw new Error('the caller is not a cluster member');
   const address = bytesOf(`${caller.host}:${ports.election}`);
   const election = await open({ host: server, port: ports.election });
-  return beginWith(election, Buffer.concat([start, address]));
+  return sendPrefix(election, Buffer.concat([start, address]));
 }
 
-function beginWith(socket: Socket, bytes: Buffer): Socket {
+function sendPrefix(socket: Socket, bytes: Buffer): Socket {
   socket.write(bytes);
   return socket;
 }
 
 /** Reads exactly `count` bytes and leaves the socket paused. Rejects if it closes first. */
-function take(socket: Socket, count: number): Promise<Buffer> {
+function readExactly(socket: Socket, count: number): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     let received = Buffer.alloc(0);
     const onEnd = (): void => reject(new Error('the caller disconnected'));
@@ -82,10 +85,10 @@ function take(socket: Socket, count: number): Promise<Buffer> {
  * A leader opens its port only after the election, and followers retry refused connections. A link
  * never refuses, so the relay retries on their behalf.
  */
-async function openLeader(place: Place): Promise<Socket> {
+async function openLeader(address: Place): Promise<Socket> {
   for (let dials = 1; ; dials++) {
     try {
-      return await open(place);
+      return await open(address);
     } catch (error) {
       if (dials === LEADER_DIALS_MAX) throw error;
       await sleep(LEADER_DIAL_PAUSE_MS);

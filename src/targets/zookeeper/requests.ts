@@ -57,24 +57,24 @@ export function getChildren(path: string): Request<Versioned<readonly string[]>>
 
 /** Runs requests atomically. The result is that of the last one, or the code of the failed one. */
 export function multi<T>(before: readonly Request<unknown>[], last: Request<T>): Request<T> {
-  const parts = [...before, last];
-  const fields = parts.flatMap((part) => [part.opCode, false, -1, ...part.fields]);
+  const requests = [...before, last];
+  const fields = requests.flatMap((request) => [request.opCode, false, -1, ...request.fields]);
   return {
     opCode: 14,
     fields: [...fields, -1, true, -1],
-    isChange: parts.some(({ isChange }) => isChange),
+    isChange: requests.some(({ isChange }) => isChange),
     read(reader) {
       // Requests before the failed one have the code 0.
-      const answers = before.map((part) => readPart(part, reader));
-      const failed = answers.filter((one) => 'code' in one).find(({ code }) => code !== 0);
-      return failed ?? readPart(last, reader);
+      const responses = before.map((request) => readMultiResult(request, reader));
+      const failed = responses.filter((one) => 'code' in one).find(({ code }) => code !== 0);
+      return failed ?? readMultiResult(last, reader);
     },
   };
 }
 
-function readPart<T>(part: Request<T>, reader: Reader): Answer<T> {
+function readMultiResult<T>(request: Request<T>, reader: Reader): Answer<T> {
   const opCode = reader.bytes(9).readInt32BE();
-  return opCode === part.opCode ? part.read(reader) : { code: reader.int() };
+  return opCode === request.opCode ? request.read(reader) : { code: reader.int() };
 }
 
 /** A Stat record has 68 bytes. The version follows two transaction ids and two times. */

@@ -32,17 +32,17 @@ export class Session implements AsyncDisposable {
     const wire = this.#wire?.isOpen === true ? this.#wire : await this.#open(endMs);
     if (performance.now() >= endMs) throw new StepError('fail', 'timed out before sending');
     const unanswered = request.isChange ? 'info' : 'fail';
-    const answer = await this.#exchange(wire, request, endMs).catch((error: unknown) => {
+    const response = await this.#exchange(wire, request, endMs).catch((error: unknown) => {
       wire[Symbol.dispose]();
       throw new StepError(unanswered, messageOf(error));
     });
     this.#isIdle = true;
-    if ('value' in answer) return answer;
-    const conflict = CONFLICTS.get(answer.code);
+    if ('value' in response) return response;
+    const conflict = CONFLICTS.get(response.code);
     if (conflict !== undefined) return conflict;
-    if (isDefinite(answer.code)) throw new StepError('fail', nameOf(answer.code));
+    if (isDefinite(response.code)) throw new StepError('fail', errorName(response.code));
     wire[Symbol.dispose]();
-    throw new StepError(unanswered, nameOf(answer.code));
+    throw new StepError(unanswered, errorName(response.code));
   }
 
   /** Does not wait for the server, because an unclosed session expires anyway. */
@@ -103,7 +103,7 @@ const CONFLICTS: ReadonlyMap<number, Conflict> = new Map<number, Conflict>([
 ]);
 
 /** Errors that prove that a request did not take effect. */
-const DEFINITE: ReadonlyMap<number, string> = new Map([
+const DEFINITE_ERRORS: ReadonlyMap<number, string> = new Map([
   // The server does not know the request type and does not forward the request.
   [-6, 'Unimplemented'],
   // The leader checks path, permissions and quota before it proposes a change.
@@ -116,7 +116,7 @@ const DEFINITE: ReadonlyMap<number, string> = new Map([
 ]);
 
 /** After these errors, and after any unlisted code, the request may have taken effect. */
-const INDEFINITE: ReadonlyMap<number, string> = new Map([
+const INDEFINITE_ERRORS: ReadonlyMap<number, string> = new Map([
   // The server may have failed after the commit, while building the response.
   [-1, 'SystemError'],
   [-5, 'MarshallingError'],
@@ -128,9 +128,9 @@ const INDEFINITE: ReadonlyMap<number, string> = new Map([
 ]);
 
 function isDefinite(code: number): boolean {
-  return DEFINITE.has(code);
+  return DEFINITE_ERRORS.has(code);
 }
 
-function nameOf(code: number): string {
-  return DEFINITE.get(code) ?? INDEFINITE.get(code) ?? `error ${code}`;
+function errorName(code: number): string {
+  return DEFINITE_ERRORS.get(code) ?? INDEFINITE_ERRORS.get(code) ?? `error ${code}`;
 }

@@ -16,16 +16,16 @@ export function pathOf(key: string): string {
  * deleted, because versions and sequence numbers would restart.
  */
 export async function askWithNode<T>(
-  ask: Ask,
+  send: Ask,
   path: string,
   request: Request<T>,
 ): Promise<Result<T>> {
-  const result = await ask(request);
+  const result = await send(request);
   if (result !== 'NoNode') return result;
-  const createEmpty = (at: string) => ask({ ...create(at, '', 'persistent'), isChange: false });
+  const createEmpty = (at: string) => send({ ...create(at, '', 'persistent'), isChange: false });
   if ((await createEmpty(path)) === 'NoNode') {
     await createEmpty(ROOT);
     await createEmpty(path);
   }
-  return ask(request);
+  return send(request);
 }

@@ -2,14 +2,14 @@ import { connect, type Socket } from 'node:net';
 
 const CLIENT_PORT = 2181;
 /** ZooKeeper's default limit is 1 MiB, so a far larger response is from another kind of server. */
-const ANSWER_BYTES_MAX = 16 * 1024 * 1024;
+const RESPONSE_BYTES_MAX = 16 * 1024 * 1024;
 
 /** A socket to one server. Deadlines are `performance.now()` times. */
 export class Wire implements Disposable {
   readonly #socket: Socket;
   #received: Buffer = Buffer.alloc(0);
   /** The reason that the socket is closed. */
-  #lost: string | undefined;
+  #closeReason: string | undefined;
   #hasEnded = false;
   #wake: () => void = () => {};
 
@@ -20,18 +20,18 @@ export class Wire implements Disposable {
     this.#socket = connect({ host, port: Number(port || CLIENT_PORT), noDelay: true })
       .on('data', (chunk: Buffer) => {
         this.#received = Buffer.concat([this.#received, chunk]);
-        if (this.#received.length > ANSWER_BYTES_MAX) this.#lose('the response is too long');
+        if (this.#received.length > RESPONSE_BYTES_MAX) this.#close('the response is too long');
         this.#wake();
       })
-      .on('error', (error) => this.#lose(error.message || error.name))
+      .on('error', (error) => this.#close(error.message || error.name))
       .on('end', () => {
         this.#hasEnded = true;
-        this.#lose('the server closed the connection');
+        this.#close('the server closed the connection');
       });
   }
 
   get isOpen(): boolean {
-    return this.#lost === undefined;
+    return this.#closeReason === undefined;
   }
 
   send(bytes: Buffer | string): void {
@@ -42,7 +42,7 @@ export class Wire implements Disposable {
   async packet(endMs: number): Promise<Buffer> {
     await this.#until(() => this.#received.length >= 4, endMs);
     const end = 4 + this.#received.readUInt32BE();
-    if (end > ANSWER_BYTES_MAX) throw new Error('the response is not from ZooKeeper');
+    if (end > RESPONSE_BYTES_MAX) throw new Error('the response is not from ZooKeeper');
     await this.#until(() => this.#received.length >= end, endMs);
     const packet = this.#received.subarray(4, end);
     this.#received = this.#received.subarray(end);
@@ -56,20 +56,20 @@ export class Wire implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    this.#lose('the client closed the connection');
+    this.#close('the client closed the connection');
   }
 
   async #until(holds: () => boolean, endMs: number): Promise<void> {
     const leftMs = Math.max(0, endMs - performance.now());
-    using _timer = setTimeout(() => this.#lose('no answer in time'), leftMs);
+    using _timer = setTimeout(() => this.#close('no answer in time'), leftMs);
     while (!holds()) {
-      if (this.#lost !== undefined) throw new Error(this.#lost);
+      if (this.#closeReason !== undefined) throw new Error(this.#closeReason);
       await new Promise<void>((resolve) => (this.#wake = resolve));
     }
   }
 
-  #lose(why: string): void {
-    this.#lost ??= why;
+  #close(why: string): void {
+    this.#closeReason ??= why;
     this.#socket.destroy();
     this.#wake();
   }

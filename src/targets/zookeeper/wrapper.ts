@@ -6,11 +6,11 @@ import type { KeptZooKeeper } from './launch.ts';
 import { startRelay } from './relay.ts';
 
 // Gong generated this argument, so it needs no validation.
-const kept = JSON.parse(process.argv[2] ?? '') as KeptZooKeeper;
-process.chdir(kept.dataDir);
-for (const [name, lines] of Object.entries(kept.files)) {
+const launch = JSON.parse(process.argv[2] ?? '') as KeptZooKeeper;
+process.chdir(launch.dataDir);
+for (const [name, lines] of Object.entries(launch.files)) {
   mkdirSync(dirname(name), { recursive: true });
   writeFileSync(name, `${lines.join('\n')}\n`);
 }
-if (kept.relay !== undefined) await startRelay(kept.relay);
-await runToEnd(kept);
+if (launch.relay !== undefined) await startRelay(launch.relay);
+await runToEnd(launch);

@@ -31,13 +31,13 @@ export async function bundle(source: URL): Promise<string> {
   });
   let { text } = defined(outputFiles[0], 'esbuild produces one file');
   for (const name of Object.keys(metafile.inputs)) {
-    text = text.replaceAll(name, () => nameFrom(own, root + name));
+    text = text.replaceAll(name, () => portableSourceName(own, root + name));
   }
   return text;
 }
 
 /** Returns a source path that is independent of where packages are installed. */
-function nameFrom(directory: string, file: string): string {
+function portableSourceName(directory: string, file: string): string {
   const [, inPackage] = /^.*\/(node_modules\/.*)$/.exec(file) ?? [];
   return inPackage ?? path.relative(directory, file);
 }

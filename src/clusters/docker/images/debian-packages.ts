@@ -31,7 +31,7 @@ export async function unpackPackages(
     await download(packages, scratch, signal);
   } catch (cause) {
     signal?.throwIfAborted();
-    throw notToBeHad(packages, cause);
+    throw downloadError(packages, cause);
   }
   for await (const file of glob(path.join(scratch, 'archives/*.deb'))) {
     await output('dpkg-deb', ['--extract', file, root]);
@@ -80,14 +80,20 @@ async function download(
   }
   const lists = path.join(scratch, 'lists');
   await mkdir(path.join(lists, 'partial'), { recursive: true });
-  const own = [`Dir::State::Lists=${lists}`, ...(await sourcesOf(packages.suite, scratch))];
+  const own = [
+    `Dir::State::Lists=${lists}`,
+    ...(await suiteSourceOptions(packages.suite, scratch)),
+  ];
   const update = [...options, ...own].flatMap((option) => ['-o', option]);
   await output('apt-get', ['update', ...update], signal);
   await fetchAll(own);
 }
 
 /** Returns apt options that select a suite on this machine's Debian mirror. */
-async function sourcesOf(suite: string | undefined, scratch: string): Promise<readonly string[]> {
+async function suiteSourceOptions(
+  suite: string | undefined,
+  scratch: string,
+): Promise<readonly string[]> {
   if (suite === undefined) return [];
   const uri = await debianMirror();
   if (uri === undefined) throw new Error('no Debian mirror is configured in /etc/apt');
@@ -107,15 +113,15 @@ export async function debianMirror(): Promise<string | undefined> {
   return undefined;
 }
 
-function notToBeHad({ names, suite }: Packages, cause: unknown): UserError {
-  const said = errorMessage(cause);
+function downloadError({ names, suite }: Packages, cause: unknown): UserError {
+  const message = errorMessage(cause);
   const isDebian = existsSync('/usr/bin/apt-get');
   return new UserError({
     kind: 'infrastructure',
     code: 'GONG-E205',
     what: `could not download Debian packages: ${names.join(', ')}${suite === undefined ? '' : ` from ${suite}`}`,
     why: isDebian
-      ? (said.split('\n').find((line) => line.startsWith('E: ')) ?? said).replace(/^E: /, '')
+      ? (message.split('\n').find((line) => line.startsWith('E: ')) ?? message).replace(/^E: /, '')
       : 'Docker cannot reach an image registry, and this machine has no apt-get to build without one',
     fix: isDebian
       ? 'check that `apt-get update` works, or that Docker can reach a registry (`docker pull node`)'

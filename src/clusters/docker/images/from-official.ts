@@ -18,24 +18,24 @@ const REGISTRY_MS_MAX = 3_000;
 export async function buildFromOfficial(
   engine: Engine,
   { recipe, tag, programs, name }: Inputs,
-  site: BuildSite,
+  context: BuildSite,
   mirror: (image: string) => string = fromHub,
 ): Promise<string | undefined> {
   const bases: string[] = [];
   const dockerfile = recipe.official
     .map((line) =>
-      line.replace(/^(FROM |COPY --from=)(\S+)/, (_, word: string, image: string) => {
+      line.replace(/^(FROM |COPY --from=)(\S+)/, (_, instruction: string, image: string) => {
         bases.push(mirror(image));
-        return `${word}${mirror(image)}`;
+        return `${instruction}${mirror(image)}`;
       }),
     )
     .join('\n');
   for (const base of bases) {
-    const why = await whyNotToBeHad(engine, base, site.signal);
+    const why = await checkImageAvailable(engine, base, context.signal);
     if (why !== undefined) return why;
   }
-  site.onProgress?.(`${name}: building from ${bases.join(', ')}`);
-  const directory = path.join(site.scratch, 'context');
+  context.onProgress?.(`${name}: building from ${bases.join(', ')}`);
+  const directory = path.join(context.scratch, 'context');
   await mkdir(directory);
   await writeFile(path.join(directory, 'Dockerfile'), `${dockerfile}\nLABEL gong.image=${name}\n`);
   for (const [file, text] of programs) {
@@ -47,8 +47,8 @@ export async function buildFromOfficial(
       t: tag,
       forcerm: true,
       // A forced build must install current packages.
-      nocache: site.isForced === true,
-      ...abortedBy(site.signal),
+      nocache: context.isForced === true,
+      ...abortedBy(context.signal),
     }),
   );
 }
@@ -60,7 +60,7 @@ export function fromHub(image: string): string {
   return prefix === undefined || !isOnHub ? image : `${prefix.replace(/\/?$/, '/')}${image}`;
 }
 
-async function whyNotToBeHad(
+async function checkImageAvailable(
   { docker }: Engine,
   image: string,
   signal: AbortSignal | undefined,

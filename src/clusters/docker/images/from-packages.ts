@@ -23,12 +23,12 @@ import { RootFileSystem } from './root-file-system.ts';
 export async function buildFromPackages(
   engine: Engine,
   inputs: Inputs,
-  site: BuildSite,
+  context: BuildSite,
 ): Promise<void> {
   const { recipe, tag, programs, name } = inputs;
-  const layers: Layer[] = [await packagesLayer(engine, inputs, site)];
+  const layers: Layer[] = [await packagesLayer(engine, inputs, context)];
   if (recipe.hasNode) {
-    const directory = path.join(site.scratch, 'node');
+    const directory = path.join(context.scratch, 'node');
     const program = path.join(directory, 'usr/local/bin/node');
     await mkdir(path.dirname(program), { recursive: true });
     await copyFile(process.execPath, program);
@@ -36,41 +36,41 @@ export async function buildFromPackages(
     layers.push(await packLayer(directory, `${directory}.tar`));
   }
   if (programs.size > 0) {
-    const directory = path.join(site.scratch, 'programs');
+    const directory = path.join(context.scratch, 'programs');
     for (const [file, text] of programs) {
       await mkdir(path.dirname(path.join(directory, file)), { recursive: true });
       await writeFile(path.join(directory, file), text);
     }
     layers.push(await packLayer(directory, `${directory}.tar`));
   }
-  site.onProgress?.(`${name}: loading the image into Docker`);
+  context.onProgress?.(`${name}: loading the image into Docker`);
   const labels = { 'gong.image': name };
   const { architecture } = engine;
   const { command = ['/bin/sh'], env } = recipe;
-  const parts = { tag, layers, architecture, labels, command, env };
-  await loadImage(engine, parts, site.signal);
+  const options = { tag, layers, architecture, labels, command, env };
+  await loadImage(engine, options, context.signal);
 }
 
 /**
  * Builds the layer of Debian packages and caches it. Rebuilding an image after a code change then
  * takes a second, works offline and is reproducible.
  */
-async function packagesLayer(engine: Engine, inputs: Inputs, site: BuildSite): Promise<Layer> {
+async function packagesLayer(engine: Engine, inputs: Inputs, context: BuildSite): Promise<Layer> {
   const { recipe, name } = inputs;
   const users = recipe.user === undefined ? [] : [recipe.user];
-  const parts = [engine.architecture, recipe.packages, recipe.files, recipe.hasNode, ...users];
-  const key = createHash('sha256').update(JSON.stringify(parts)).digest('hex').slice(0, 32);
+  const options = [engine.architecture, recipe.packages, recipe.files, recipe.hasNode, ...users];
+  const key = createHash('sha256').update(JSON.stringify(options)).digest('hex').slice(0, 32);
   const cache = path.join(process.env['XDG_CACHE_HOME'] ?? path.join(homedir(), '.cache'), 'gong');
-  const kept = path.join(cache, 'layers', `${key}.tar`);
-  if (existsSync(kept) && site.isForced !== true) return layerOf(kept);
+  const cachedFile = path.join(cache, 'layers', `${key}.tar`);
+  if (existsSync(cachedFile) && context.isForced !== true) return layerOf(cachedFile);
 
-  site.onProgress?.(`${name}: downloading Debian packages ${recipe.packages.names.join(', ')}`);
+  context.onProgress?.(`${name}: downloading Debian packages ${recipe.packages.names.join(', ')}`);
   const from = await unpackPackages(
     recipe.packages,
-    path.join(site.scratch, 'packages'),
-    site.signal,
+    path.join(context.scratch, 'packages'),
+    context.signal,
   );
-  const to = path.join(site.scratch, 'layer');
+  const to = path.join(context.scratch, 'layer');
   await makeSkeleton(to);
   for (const { name: user, id } of users) {
     await appendFile(path.join(to, 'etc/passwd'), `${user}:x:${id}:${id}::/:/bin/sh\n`);
@@ -80,16 +80,16 @@ async function packagesLayer(engine: Engine, inputs: Inputs, site: BuildSite): P
   await root.add(recipe.files);
   if (recipe.hasNode) await root.addLibrariesOf(process.execPath);
   await linkApplets(to);
-  await mkdir(path.dirname(kept), { recursive: true });
+  await mkdir(path.dirname(cachedFile), { recursive: true });
   // Concurrent builds write identical bytes, so it does not matter which rename wins.
-  const unfinished = `${kept}.${process.pid}`;
+  const unfinished = `${cachedFile}.${process.pid}`;
   try {
     await packLayer(to, unfinished);
-    await rename(unfinished, kept);
+    await rename(unfinished, cachedFile);
   } finally {
     await rm(unfinished, { force: true });
   }
-  return layerOf(kept);
+  return layerOf(cachedFile);
 }
 
 /** Creates the standard directories and files that programs expect. */
@@ -108,8 +108,10 @@ async function makeSkeleton(root: string): Promise<void> {
 async function linkApplets(root: string): Promise<void> {
   const busybox = path.join(root, 'usr/bin/busybox');
   for (const applet of (await output(busybox, ['--list'])).trim().split('\n')) {
-    const places = ['usr/bin', 'usr/sbin'].map((directory) => path.join(root, directory, applet));
-    if (places.some((place) => existsSync(place))) continue;
+    const candidates = ['usr/bin', 'usr/sbin'].map((directory) =>
+      path.join(root, directory, applet),
+    );
+    if (candidates.some((candidate) => existsSync(candidate))) continue;
     await symlink('busybox', path.join(root, 'usr/bin', applet));
   }
 }

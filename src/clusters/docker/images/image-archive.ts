@@ -87,10 +87,10 @@ export async function sendTar(
 ): Promise<string | undefined> {
   const tar = tarOf(entries);
   try {
-    const answer = await text(await send(tar));
-    const lines = answer.split('\n').filter((line) => line.startsWith('{'));
-    const said = lines.map((line): { readonly error?: string } => JSON.parse(line));
-    return said.find(({ error }) => error !== undefined)?.error?.trim();
+    const response = await text(await send(tar));
+    const lines = response.split('\n').filter((line) => line.startsWith('{'));
+    const messages = lines.map((line): { readonly error?: string } => JSON.parse(line));
+    return messages.find(({ error }) => error !== undefined)?.error?.trim();
   } finally {
     // The engine may not have read the whole archive.
     tar.destroy();

@@ -197,9 +197,9 @@ describe.skipIf(!hasEngine)('with a Docker engine', () => {
           ],
           () => base.tag,
         );
-        const asked: string[] = [];
+        const requested: string[] = [];
         const mirror = (image: string): string => {
-          asked.push(image);
+          requested.push(image);
           return planted;
         };
         // Dockerfiles with the same first step are built sequentially, to share the build cache.
@@ -220,8 +220,8 @@ describe.skipIf(!hasEngine)('with a Docker engine', () => {
           'cat /gong/x.mjs /asked',
         );
         expect(printed).toMatch(/^from the context\nupdate\ninstall .* libfaketime\n$/);
-        expect(asked).toContain(`node:${process.versions.node}-bookworm-slim`);
-        expect(asked).toContain('quay.io/coreos/etcd:v3.5.16');
+        expect(requested).toContain(`node:${process.versions.node}-bookworm-slim`);
+        expect(requested).toContain('quay.io/coreos/etcd:v3.5.16');
       } finally {
         for (const tag of tags.toReversed()) {
           await engine.docker

@@ -48,9 +48,9 @@ export interface Inputs {
 }
 
 /** Increment this when the way images are assembled changes, to invalidate old tags. */
-const LAYOUT = 2;
+const LAYOUT_VERSION = 2;
 
-const underWay = new WeakMap<Engine, Map<ImageName, Promise<Image>>>();
+const buildsByEngine = new WeakMap<Engine, Map<ImageName, Promise<Image>>>();
 
 /**
  * Builds an image unless the engine has one with the same inputs. Concurrent builds in other
@@ -66,11 +66,11 @@ export async function ensureImage(
   options: EnsureOptions = {},
 ): Promise<Image> {
   const full = imageNamed(name);
-  const images = underWay.get(engine) ?? new Map<ImageName, Promise<Image>>();
-  underWay.set(engine, images);
+  const images = buildsByEngine.get(engine) ?? new Map<ImageName, Promise<Image>>();
+  buildsByEngine.set(engine, images);
   const before = images.get(full);
   if (before !== undefined && options.isForced !== true) return before;
-  const making = make(engine, full, options);
+  const making = buildIfMissing(engine, full, options);
   images.set(full, making);
   try {
     return await making;
@@ -82,8 +82,8 @@ export async function ensureImage(
 
 /** Returns the image that a run would use, if it exists. Never builds. */
 export async function findImage(engine: Engine, name: ImageName): Promise<Image | undefined> {
-  const { tag } = await inputsOf(engine, name);
-  const id = await idOf(engine, tag);
+  const { tag } = await resolveImageInputs(engine, name);
+  const id = await findImageId(engine, tag);
   return id === undefined ? undefined : { name, tag, id, isNew: false };
 }
 
@@ -101,21 +101,25 @@ export function imageNamed(name: string): ImageName {
   });
 }
 
-async function make(engine: Engine, name: ImageName, options: EnsureOptions): Promise<Image> {
-  const inputs = await inputsOf(engine, name);
+async function buildIfMissing(
+  engine: Engine,
+  name: ImageName,
+  options: EnsureOptions,
+): Promise<Image> {
+  const inputs = await resolveImageInputs(engine, name);
   const { tag } = inputs;
-  const before = await idOf(engine, tag);
+  const before = await findImageId(engine, tag);
   if (before !== undefined && options.isForced !== true) {
     return { name, tag, id: before, isNew: false };
   }
-  await removeScratchOfTheDead();
-  const scratch = await mkdtemp(path.join(tmpdir(), `${SCRATCH}${process.pid}-`));
+  await removeStaleScratchDirectories();
+  const scratch = await mkdtemp(path.join(tmpdir(), `${SCRATCH_PREFIX}${process.pid}-`));
   try {
     await build(engine, inputs, { ...options, scratch });
   } finally {
     await rm(scratch, { recursive: true, force: true });
   }
-  const made = await idOf(engine, tag);
+  const made = await findImageId(engine, tag);
   if (made === undefined)
     throw new Error(`image ${tag} is missing from Docker after a successful build`);
   if (before !== undefined && before !== made) {
@@ -128,11 +132,11 @@ async function make(engine: Engine, name: ImageName, options: EnsureOptions): Pr
   return { name, tag, id: made, isNew: true };
 }
 
-async function build(engine: Engine, inputs: Inputs, site: BuildSite): Promise<void> {
-  if (site.source !== 'packages') {
-    const why = await buildFromOfficial(engine, inputs, site);
+async function build(engine: Engine, inputs: Inputs, context: BuildSite): Promise<void> {
+  if (context.source !== 'packages') {
+    const why = await buildFromOfficial(engine, inputs, context);
     if (why === undefined) return;
-    if (site.source === 'official') {
+    if (context.source === 'official') {
       throw new UserError({
         kind: 'infrastructure',
         code: 'GONG-E208',
@@ -141,27 +145,27 @@ async function build(engine: Engine, inputs: Inputs, site: BuildSite): Promise<v
         fix: 'check that `docker pull busybox` works, or omit --from official',
       });
     }
-    site.onProgress?.(
+    context.onProgress?.(
       `${inputs.name}: building from packages, because official images are unavailable: ${why}`,
     );
   }
-  site.signal?.throwIfAborted();
-  await buildFromPackages(engine, inputs, site);
+  context.signal?.throwIfAborted();
+  await buildFromPackages(engine, inputs, context);
 }
 
-const SCRATCH = 'gong-image-';
+const SCRATCH_PREFIX = 'gong-image-';
 
 /** Removes the working directories of builds that were killed. */
-async function removeScratchOfTheDead(): Promise<void> {
+async function removeStaleScratchDirectories(): Promise<void> {
   for (const name of await readdir(tmpdir())) {
-    const pid = Number(new RegExp(`^${SCRATCH}(\\d+)-`).exec(name)?.[1]);
+    const pid = Number(new RegExp(`^${SCRATCH_PREFIX}(\\d+)-`).exec(name)?.[1]);
     if (pid > 0 && !isAlive({ pid, startTicks: undefined })) {
       await rm(path.join(tmpdir(), name), { recursive: true, force: true });
     }
   }
 }
 
-async function inputsOf({ architecture }: Engine, name: ImageName): Promise<Inputs> {
+async function resolveImageInputs({ architecture }: Engine, name: ImageName): Promise<Inputs> {
   const recipe = recipeFor(name, architecture);
   const programs = new Map<string, string>();
   for (const [file, source] of Object.entries(recipe.programs)) {
@@ -172,14 +176,14 @@ async function inputsOf({ architecture }: Engine, name: ImageName): Promise<Inpu
   const hash = createHash('sha256');
   // Hash the programs' contents, not their source paths.
   const { programs: _sources, ...made } = recipe;
-  hash.update(JSON.stringify([LAYOUT, architecture, made, [...programs], node]));
+  hash.update(JSON.stringify([LAYOUT_VERSION, architecture, made, [...programs], node]));
   const [repository = name, version] = name.split(':');
   const digest = hash.digest('hex').slice(0, 12);
   const tag = `gong/${repository}:${version === undefined ? '' : `${version}-`}${digest}`;
   return { name, recipe, tag, programs };
 }
 
-async function idOf({ docker }: Engine, tag: string): Promise<string | undefined> {
+async function findImageId({ docker }: Engine, tag: string): Promise<string | undefined> {
   try {
     return (await docker.getImage(tag).inspect()).Id;
   } catch (error) {

@@ -31,7 +31,7 @@ export function recipeFor(name: ImageName, architecture: string): Recipe {
 const BUSYBOX = 'usr/bin/busybox';
 
 /** Returns a Dockerfile step that installs packages and links the missing BusyBox applets. */
-function install(...names: readonly string[]): string {
+function installStep(...names: readonly string[]): string {
   return [
     'RUN apt-get update',
     `apt-get install -y --no-install-recommends busybox-static ${names.join(' ')}`,
@@ -45,11 +45,11 @@ const NODE_IMAGE = `node:${process.versions.node}-bookworm-slim`;
 const NODE_PACKAGES = ['busybox-static', 'libstdc++6', 'libatomic1'];
 
 /** Each etcd version comes from a different Debian release. */
-function etcd(release: string, suite: string): Recipe {
+function etcdRecipe(release: string, suite: string): Recipe {
   const programs = '/usr/local/bin/etcd /usr/local/bin/etcdctl';
-  const officialOf = (tag: string, ...more: readonly string[]): readonly string[] => [
+  const dockerfileFor = (tag: string, ...more: readonly string[]): readonly string[] => [
     `FROM ${NODE_IMAGE}`,
-    install(),
+    installStep(),
     `COPY --from=quay.io/coreos/etcd:${tag} ${programs} /usr/local/bin/`,
     'COPY gong /gong',
     ...more,
@@ -60,7 +60,7 @@ function etcd(release: string, suite: string): Recipe {
   const env = { ETCD_UNSUPPORTED_ARCH: 'arm64' };
   const onArm = {
     env,
-    official: officialOf(
+    official: dockerfileFor(
       `v${release}-arm64`,
       `ENV ETCD_UNSUPPORTED_ARCH=${env.ETCD_UNSUPPORTED_ARCH}`,
     ),
@@ -76,7 +76,7 @@ function etcd(release: string, suite: string): Recipe {
     programs: {
       'gong/etcd-keeper.mjs': new URL('../../../targets/etcd/wrapper.ts', import.meta.url),
     },
-    official: officialOf(`v${release}`),
+    official: dockerfileFor(`v${release}`),
     ...(release.startsWith('3.4.') ? { arm64: onArm } : {}),
   };
 }
@@ -85,7 +85,7 @@ function etcd(release: string, suite: string): Recipe {
 function withNode(image: string): readonly string[] {
   return [
     `FROM ${image}`,
-    install('libatomic1'),
+    installStep('libatomic1'),
     `COPY --from=${NODE_IMAGE} /usr/local/bin/node /usr/local/bin/`,
     'COPY gong /gong',
     'ENTRYPOINT []',
@@ -113,7 +113,7 @@ export const RECIPES: Readonly<Record<ImageName, Recipe>> = {
     programs: { 'gong/raft.mjs': new URL('../../../raft/node/main.ts', import.meta.url) },
     official: [
       `FROM ${NODE_IMAGE}`,
-      install('libfaketime'),
+      installStep('libfaketime'),
       'COPY gong /gong',
       'ENTRYPOINT []',
       'CMD ["/bin/sh"]',
@@ -140,12 +140,12 @@ export const RECIPES: Readonly<Record<ImageName, Recipe>> = {
     programs: {},
     official: [
       'FROM debian:bookworm-slim',
-      install('iptables', 'iproute2', 'e2fsprogs', 'mount', 'xfsprogs'),
+      installStep('iptables', 'iproute2', 'e2fsprogs', 'mount', 'xfsprogs'),
       'CMD ["/bin/sh"]',
     ],
   },
-  'etcd:3.4': etcd('3.4.23', 'bookworm'),
-  'etcd:3.5': etcd('3.5.16', 'trixie'),
+  'etcd:3.4': etcdRecipe('3.4.23', 'bookworm'),
+  'etcd:3.5': etcdRecipe('3.5.16', 'trixie'),
   consul: {
     about: 'Consul 1.8',
     packages: { names: ['busybox-static', 'consul'], suite: 'bullseye' },

@@ -48,15 +48,15 @@ async function add(archive: Pack, entry: Entry): Promise<void> {
     return promise;
   }
   const { at } = entry;
-  const about = await lstat(at);
+  const stats = await lstat(at);
   const header: Partial<Header> & { name: string } = { name, mtime, mode: 0o755 };
-  if (about.isSymbolicLink()) {
+  if (stats.isSymbolicLink()) {
     archive.entry({ ...header, type: 'symlink', linkname: await readlink(at) }, done);
-  } else if (about.isDirectory()) {
+  } else if (stats.isDirectory()) {
     archive.entry({ ...header, name: `${name}/`, type: 'directory' }, done);
   } else {
-    const mode = (about.mode & 0o111) === 0 ? 0o644 : 0o755;
-    const sink = archive.entry({ ...header, mode, type: 'file', size: about.size }, done);
+    const mode = (stats.mode & 0o111) === 0 ? 0o644 : 0o755;
+    const sink = archive.entry({ ...header, mode, type: 'file', size: stats.size }, done);
     pipeline(createReadStream(at), sink as unknown as NodeJS.WritableStream).catch(reject);
   }
   return promise;

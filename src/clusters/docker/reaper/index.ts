@@ -22,7 +22,7 @@ const READY_MS_MAX = 30_000;
  */
 export async function startReaper(engine: Engine, runId: string): Promise<AsyncDisposable> {
   const [image] = await Promise.all([ensureImage(engine, 'reaper'), removeLeftovers(engine)]);
-  const shared = engine.inside && (await sharedNetwork(engine, engine.inside));
+  const shared = engine.inside && (await findBridgeNetwork(engine, engine.inside));
   const { [LABEL.run]: _run, ...labels } = labelsOf(runId);
   const container = await engine.docker.createContainer({
     name: `${runId}-reaper`,
@@ -47,16 +47,16 @@ export async function startReaper(engine: Engine, runId: string): Promise<AsyncD
       shared === undefined
         ? { host: LOOPBACK, port: await publishedPort(container, `${PORT}/tcp`) }
         : { host: await addressOn(shared, container), port: PORT };
-    const line = new LifeLine(address, `label=${LABEL.run}=${runId}\n`);
-    await line.hold();
+    const connection = new ReaperConnection(address, `label=${LABEL.run}=${runId}\n`);
+    await connection.hold();
     return {
       [Symbol.asyncDispose]: async () => {
-        line.settle();
+        connection.stopReconnecting();
         try {
           // Remove the reaper before disconnecting, or the removal races with its own exit.
           if (!(await isAnythingLeft(engine, runId))) await container.remove({ force: true });
         } finally {
-          line.end();
+          connection.end();
         }
       },
     };
@@ -82,7 +82,7 @@ export async function startReaper(engine: Engine, runId: string): Promise<AsyncD
  *
  * @throws UserError (`infrastructure`, GONG-E215) when there is none
  */
-async function sharedNetwork({ docker }: Engine, inside: OwnContainer): Promise<string> {
+async function findBridgeNetwork({ docker }: Engine, inside: OwnContainer): Promise<string> {
   for (const name of inside.networks) {
     const { Driver } = await docker.getNetwork(name).inspect();
     if (Driver === 'bridge') return name;
@@ -106,7 +106,7 @@ async function addressOn(network: string, container: Dockerode.Container): Promi
 }
 
 /** The connection to the reaper, which starts cleaning up when the connection closes. */
-class LifeLine {
+class ReaperConnection {
   readonly #address: { readonly host: string; readonly port: number };
   readonly #message: string;
   #socket: Socket | undefined;
@@ -136,12 +136,12 @@ class LifeLine {
     }
   }
 
-  settle(): void {
+  stopReconnecting(): void {
     this.#isOver = true;
   }
 
   end(): void {
-    this.settle();
+    this.stopReconnecting();
     this.#socket?.destroy();
   }
 
@@ -178,12 +178,12 @@ export async function isAnythingLeft(engine: Engine, runId: string): Promise<boo
 /** Removes the resources of runs whose process and reaper both died, and returns their run ids. */
 export async function removeLeftovers(engine: Engine): Promise<readonly string[]> {
   // A run on another machine counts as alive while any of its containers is running.
-  const containers = await engine.docker.listContainers({ filters: { label: [LABEL.ours] } });
+  const containers = await engine.docker.listContainers({ filters: { label: [LABEL.managed] } });
   const running = new Set(
     containers.map(({ Labels: labels }) => labels[LABEL.run] ?? labels[LABEL.reaper]),
   );
   const dead = new Set<string>();
-  for (const labels of await labelsWith(engine, `${LABEL.ours}=1`)) {
+  for (const labels of await labelsWith(engine, `${LABEL.managed}=1`)) {
     const run = labels[LABEL.run];
     if (run !== undefined && !(isOwnerAlive(labels) ?? running.has(run))) dead.add(run);
   }

@@ -20,16 +20,16 @@ const ROUND_MS = 1_000;
 
 const labels = new Set<string>();
 const connections = new Set<Socket>();
-let ending = setTimeout(() => process.exit(0), FIRST_CONNECTION_MS_MAX);
+let exitTimer = setTimeout(() => process.exit(0), FIRST_CONNECTION_MS_MAX);
 
 const server = createServer((socket) => {
-  clearTimeout(ending);
+  clearTimeout(exitTimer);
   connections.add(socket);
   // A `close` event follows every error.
   socket.on('error', () => {});
   socket.on('close', () => {
     connections.delete(socket);
-    if (connections.size === 0) ending = setTimeout(() => void removeAll(), RECONNECTION_MS_MAX);
+    if (connections.size === 0) exitTimer = setTimeout(() => void removeAll(), RECONNECTION_MS_MAX);
   });
   createInterface({ input: socket }).on('line', (line) => {
     const label = new URLSearchParams(line).get('label');
@@ -57,44 +57,47 @@ async function removeAll(): Promise<void> {
 async function removeRound(label: string): Promise<number> {
   const filters = encodeURIComponent(JSON.stringify({ label: [label] }));
   const containers = await list(`/containers/json?all=1&filters=${filters}`);
-  await each(containers, ({ Id }) => `/containers/${Id}?force=1&v=1`);
+  await deleteEach(containers, ({ Id }) => `/containers/${Id}?force=1&v=1`);
   const networks = await list(`/networks?filters=${filters}`);
-  for (const { Id } of networks) await leave(Id ?? '');
-  await each(networks, ({ Id }) => `/networks/${Id}`);
+  for (const { Id } of networks) await disconnectContainers(Id ?? '');
+  await deleteEach(networks, ({ Id }) => `/networks/${Id}`);
   const volumes = await list(`/volumes?filters=${filters}`);
-  await each(volumes, ({ Name }) => `/volumes/${encodeURIComponent(Name ?? '')}?force=1`);
+  await deleteEach(volumes, ({ Name }) => `/volumes/${encodeURIComponent(Name ?? '')}?force=1`);
   return containers.length + networks.length + volumes.length;
 }
 
 /** Disconnects all containers, such as the owner's, because a network in use cannot be removed. */
-async function leave(network: string): Promise<void> {
-  const { Containers: guests } = JSON.parse(await ask('GET', `/networks/${network}`)) as {
+async function disconnectContainers(network: string): Promise<void> {
+  const { Containers: guests } = JSON.parse(await callDocker('GET', `/networks/${network}`)) as {
     readonly Containers?: Readonly<Record<string, unknown>> | null;
   };
   for (const Container of Object.keys(guests ?? {})) {
-    await ask('POST', `/networks/${network}/disconnect`, { Container, Force: true });
+    await callDocker('POST', `/networks/${network}/disconnect`, { Container, Force: true });
   }
 }
 
-interface Found {
+interface DockerResource {
   readonly Id?: string;
   readonly Name?: string;
 }
 
-async function list(path: string): Promise<readonly Found[]> {
-  const found = JSON.parse(await ask('GET', path)) as
-    readonly Found[] | { Volumes: Found[] | null };
+async function list(path: string): Promise<readonly DockerResource[]> {
+  const found = JSON.parse(await callDocker('GET', path)) as
+    readonly DockerResource[] | { Volumes: DockerResource[] | null };
   return 'Volumes' in found ? (found.Volumes ?? []) : found;
 }
 
-async function each(all: readonly Found[], path: (one: Found) => string): Promise<void> {
-  await Promise.allSettled(all.map((one) => ask('DELETE', path(one))));
+async function deleteEach(
+  all: readonly DockerResource[],
+  path: (one: DockerResource) => string,
+): Promise<void> {
+  await Promise.allSettled(all.map((one) => callDocker('DELETE', path(one))));
 }
 
 /** The engine's API version, cached after the first ping. */
 let version: string | undefined;
 
-async function ask(method: string, path: string, body?: object): Promise<string> {
+async function callDocker(method: string, path: string, body?: object): Promise<string> {
   // Only the ping may be sent without an API version.
   version ??= (await send('GET', '/_ping')).version;
   return (await send(method, `/v${version}${path}`, body)).body;
@@ -112,6 +115,6 @@ async function send(
     .on('timeout', () => reject(new Error('Docker did not respond')))
     .on('error', reject)
     .end(body === undefined ? '' : JSON.stringify(body));
-  const answer = await promise;
-  return { body: await text(answer), version: String(answer.headers['api-version']) };
+  const response = await promise;
+  return { body: await text(response), version: String(response.headers['api-version']) };
 }

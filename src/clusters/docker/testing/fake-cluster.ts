@@ -33,8 +33,8 @@ export function optionsOfFile(): () => DockerClusterOptions {
   };
 }
 
-export function until<T>(claim: () => T | Promise<T>): Promise<T> {
-  return vi.waitFor(claim, { timeout: 30_000, interval: 20 });
+export function until<T>(assertion: () => T | Promise<T>): Promise<T> {
+  return vi.waitFor(assertion, { timeout: 30_000, interval: 20 });
 }
 
 export async function ask(

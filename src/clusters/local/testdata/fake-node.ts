@@ -46,7 +46,7 @@ createTcpServer((socket) => {
 }).listen(request.peerPort, request.host);
 
 // Disable the keep-alive timeout, which after a long pause would drop unread requests.
-createServer({ keepAliveTimeout: 0 }, (http, answer) => {
+createServer({ keepAliveTimeout: 0 }, (http, response) => {
   const url = new URL(http.url ?? '/', 'http://fake');
   if (url.pathname === '/send') send(url);
   if (url.pathname === '/exit') process.exit(3);
@@ -61,7 +61,7 @@ createServer({ keepAliveTimeout: 0 }, (http, answer) => {
     dialled: [...outgoing.keys()],
     upMs: performance.now(),
   };
-  answer.end(JSON.stringify(status));
+  response.end(JSON.stringify(status));
 }).listen(request.clientPort, request.host);
 
 /** Handles `/send?to=n2&text=…`, reusing one connection per peer. */

@@ -75,8 +75,8 @@ export async function openLink(): Promise<OpenLink> {
   return { port, targetPort, server, proxy };
 }
 
-export function until(claim: () => void): Promise<void> {
-  return vi.waitFor(claim, { timeout: 30_000, interval: 5 });
+export function until(assertion: () => void): Promise<void> {
+  return vi.waitFor(assertion, { timeout: 30_000, interval: 5 });
 }
 
 /** Connects through the link and exchanges one message in each direction. */

@@ -9,15 +9,15 @@ import { makeEtcdTarget } from '../index.ts';
 const OPTIONS = { readMode: 'linearizable', model: 'kubernetes', inSessions: false };
 const CREATE = { name: 'a', value: 1 };
 
-async function against(...answers: Parameters<typeof startAnswering>[0]) {
-  const server = await startAnswering(answers);
+async function setUpClient(...responses: Parameters<typeof startAnswering>[0]) {
+  const server = await startAnswering(responses);
   const client = makeEtcdTarget().connect(server.url, OPTIONS);
   onTestFinished(async () => {
     await client[Symbol.asyncDispose]();
     await server[Symbol.asyncDispose]();
   });
-  const ask = (f: string, value: Json) => client.invoke({ f, key: 'k', value }, 60 * SECOND);
-  return { server, ask };
+  const invoke = (f: string, value: Json) => client.invoke({ f, key: 'k', value }, 60 * SECOND);
+  return { server, invoke };
 }
 
 function chunk(result: object): string {
@@ -37,33 +37,33 @@ test.each([
 ])(
   'a write whose connection closes %s the response completes as %s and is not retried',
   async (_, type, end) => {
-    const answer = answerText(200, '{"header":{"revision":"5"},"succeeded":true}');
-    const { server, ask } = await against((socket) => socket.end(answer.slice(0, end)));
-    expect(await ask('create', CREATE)).toMatchObject({ type });
+    const response = answerText(200, '{"header":{"revision":"5"},"succeeded":true}');
+    const { server, invoke } = await setUpClient((socket) => socket.end(response.slice(0, end)));
+    expect(await invoke('create', CREATE)).toMatchObject({ type });
     expect(server.seen).toHaveLength(1);
   },
 );
 
 test('a watch stays open between operations and passes on incorrect events unchanged', async () => {
   const opened = Promise.withResolvers<Socket>();
-  const { server, ask } = await against((socket) => {
+  const { server, invoke } = await setUpClient((socket) => {
     socket.write(STREAM + created(5));
     opened.resolve(socket);
   });
-  expect(await ask('watch', { after: 4, until: 5 })).toMatchObject({ value: [{ mod: 5 }] });
+  expect(await invoke('watch', { after: 4, until: 5 })).toMatchObject({ value: [{ mod: 5 }] });
   (await opened.promise).write(created(5, 7, 6));
   const value = [{ mod: 5 }, { mod: 7 }, { mod: 6 }];
-  expect(await ask('watch', { after: 5, until: 7 })).toMatchObject({ value });
+  expect(await invoke('watch', { after: 5, until: 7 })).toMatchObject({ value });
   expect(server.seen).toHaveLength(1);
 });
 
 test('a broken watch returns its complete messages, and the next watch resumes after them', async () => {
-  const { server, ask } = await against(
+  const { server, invoke } = await setUpClient(
     (socket) => socket.end(STREAM + created(5) + created(6).slice(0, 30)),
     (socket) => socket.destroy(),
   );
-  expect(await ask('watch', { after: 4, until: 6 })).toMatchObject({ value: [{ mod: 5 }] });
-  expect(await ask('watch', { after: 5, until: 6 })).toMatchObject({ type: 'fail' });
+  expect(await invoke('watch', { after: 4, until: 6 })).toMatchObject({ value: [{ mod: 5 }] });
+  expect(await invoke('watch', { after: 5, until: 6 })).toMatchObject({ type: 'fail' });
   expect(server.seen[1]).toContain('"start_revision":"6"');
 });
 
@@ -71,7 +71,7 @@ test.each([
   ['its start revision', { canceled: true, compact_revision: '9' }],
   ['a previous version', { events: [{ kv: { ...kv, version: '2', mod_revision: '5' } }] }],
 ])('a watch fails when %s was compacted', async (_, result) => {
-  const { ask } = await against((socket) => socket.write(STREAM + chunk(result)));
+  const { invoke } = await setUpClient((socket) => socket.write(STREAM + chunk(result)));
   const error = 'the revisions of the watch were compacted';
-  expect(await ask('watch', { after: 4, until: 5 })).toEqual({ type: 'fail', error });
+  expect(await invoke('watch', { after: 4, until: 5 })).toEqual({ type: 'fail', error });
 });

@@ -13,21 +13,21 @@ export interface KubernetesParts {
   /** The client takes ownership of the gateway and closes it. */
   readonly gateway: Gateway;
   readonly isSerializable: boolean;
-  readonly served: (answer: Fields) => Served;
+  readonly served: (response: Fields) => Served;
 }
 
 /** Performs the operations of the `kubernetes` model on one etcd node. */
 export class KubernetesClient implements Client {
-  readonly #parts: KubernetesParts;
+  readonly #options: KubernetesParts;
   /** Informers by namespace, with the most recently used last. */
   readonly #informers = new Map<string, Informer>();
 
-  constructor(parts: KubernetesParts) {
-    this.#parts = parts;
+  constructor(options: KubernetesParts) {
+    this.#options = options;
   }
 
   async invoke(invocation: Invocation, deadlineNs: number): Promise<Completion> {
-    const { gateway, isSerializable, served } = this.#parts;
+    const { gateway, isSerializable, served } = this.#options;
     if (invocation.f === 'watch') {
       const { after, until } = fieldsOf(invocation.value) ?? {};
       return this.#informerOf(invocation.key ?? '', numberOf(after)).take(
@@ -35,22 +35,22 @@ export class KubernetesClient implements Client {
         deadlineNs,
       );
     }
-    const { path, body, told } = requestOf(invocation, isSerializable);
+    const { path, body, parseResponse } = requestOf(invocation, isSerializable);
     const result = await gateway.ask(path, body, deadlineNs);
     if (result.type === 'answer')
-      return { type: 'ok', ...told(result.answer), ...served(result.answer) };
+      return { type: 'ok', ...parseResponse(result.answer), ...served(result.answer) };
     // A list has no side effects. Reporting `fail` keeps the client and its watches open.
     const isCertain = result.type === 'refused' || invocation.f === 'list';
     return { type: isCertain ? 'fail' : 'info', error: result.error };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    const all = [this.#parts.gateway, ...this.#informers.values()];
+    const all = [this.#options.gateway, ...this.#informers.values()];
     await Promise.all(all.map((one) => one[Symbol.asyncDispose]()));
   }
 
   #informerOf(namespace: string, after: number): Informer {
-    const { url, access } = this.#parts;
+    const { url, access } = this.#options;
     if (this.#informers.get(namespace)?.continues(after) === false) this.#close(namespace);
     const informer =
       this.#informers.get(namespace) ?? new Informer(url, access, { namespace, after });

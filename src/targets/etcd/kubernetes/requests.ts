@@ -12,7 +12,10 @@ const LASTING_SECONDS = 30 * 24 * 3600;
 export interface Request {
   readonly path: string;
   readonly body: object;
-  readonly told: (answer: Fields) => { readonly value: Json; readonly applied?: boolean };
+  readonly parseResponse: (response: Fields) => {
+    readonly value: Json;
+    readonly applied?: boolean;
+  };
 }
 
 export type Stored = {
@@ -29,27 +32,33 @@ export function requestOf({ f, key = '', value }: Invocation, serializable: bool
       return {
         path: '/v3/kv/range',
         body: { ...under(key), serializable },
-        told: (answer) => ({ value: { ...revisionOf(answer), objects: objectsOf(key, answer) } }),
+        parseResponse: (response) => ({
+          value: { ...revisionOf(response), objects: parseObjects(key, response) },
+        }),
       };
     case 'grant':
       return {
         path: '/v3/lease/grant',
         body: { TTL: value ?? LASTING_SECONDS },
-        told: (answer) => ({ value: String(answer['ID']) }),
+        parseResponse: (response) => ({ value: String(response['ID']) }),
       };
     case 'revoke':
       return {
         path: '/v3/lease/revoke',
         body: { ID: value },
-        told: (answer) => ({ value: revisionOf(answer) }),
+        parseResponse: (response) => ({ value: revisionOf(response) }),
       };
     default:
-      return guarded(f, key, fieldsOf(value) ?? {});
+      return conditionalWrite(f, key, fieldsOf(value) ?? {});
   }
 }
 
 /** Writes if `mod_revision` (0 for an absent key) matches, and otherwise reads the object. */
-function guarded(f: string, namespace: string, { name, mod, value, lease }: Fields): Request {
+function conditionalWrite(
+  f: string,
+  namespace: string,
+  { name, mod, value, lease }: Fields,
+): Request {
   const key = toBase64(`${namespace}/${String(name)}`);
   const change =
     f === 'delete'
@@ -62,22 +71,22 @@ function guarded(f: string, namespace: string, { name, mod, value, lease }: Fiel
       success: [change],
       failure: [{ request_range: { key } }],
     },
-    told(answer) {
-      if (answer['succeeded'] === true) return { value: revisionOf(answer) };
-      const range = fieldsOf(recordsOf(answer['responses'])[0]?.['response_range']) ?? {};
+    parseResponse(response) {
+      if (response['succeeded'] === true) return { value: revisionOf(response) };
+      const range = fieldsOf(recordsOf(response['responses'])[0]?.['response_range']) ?? {};
       return {
-        value: { ...revisionOf(answer), objects: objectsOf(namespace, range) },
+        value: { ...revisionOf(response), objects: parseObjects(namespace, range) },
         applied: false,
       };
     },
   };
 }
 
-function revisionOf(answer: Fields): { readonly revision: number } {
-  return { revision: numberOf(headerOf(answer)['revision']) };
+function revisionOf(response: Fields): { readonly revision: number } {
+  return { revision: numberOf(headerOf(response)['revision']) };
 }
 
-function objectsOf(namespace: string, range: Fields): readonly Stored[] {
+function parseObjects(namespace: string, range: Fields): readonly Stored[] {
   return recordsOf(range['kvs']).map((pair) => storedOf(namespace, pair));
 }
 
@@ -85,12 +94,12 @@ export function storedOf(namespace: string, { key, value, mod_revision, lease }:
   return {
     name: fromBase64(key).slice(namespace.length + 1),
     mod: numberOf(mod_revision),
-    value: decoded(fromBase64(value)),
+    value: decodeValue(fromBase64(value)),
     ...(typeof lease === 'string' && lease !== '0' ? { lease } : {}),
   };
 }
 
 /** Returns a corrupt value as a string, so that the checker reports it as never written. */
-function decoded(text: string): Json {
+function decodeValue(text: string): Json {
   return (tryParseJson(text) as Json | undefined) ?? text;
 }

@@ -8,7 +8,7 @@ import type { Network } from './network.ts';
 export interface PatroniNode {
   readonly node: string;
   readonly network: Network;
-  readonly tunables: Tunables;
+  readonly sqlConfig: Tunables;
 }
 
 /** Runs once, on the first primary. The clients' user may see which timeline a standby receives. */
@@ -22,25 +22,28 @@ ALTER DATABASE ${OWN_NAME} CONNECTION LIMIT -1;
 `;
 
 /** Returns the duration of the primary's lease. */
-export function ttlSeconds(tunables: Tunables): number {
-  return Number.parseInt(tunables['ttl'] ?? '', 10);
+export function ttlSeconds(config: Tunables): number {
+  return Number.parseInt(config['ttl'] ?? '', 10);
 }
 
 /** @param folder - the node's private directory, which `wrapper.ts` populates */
-export function patroniConfig({ node, network, tunables }: PatroniNode, folder: string): object {
+export function patroniConfig(
+  { node, network, sqlConfig: config }: PatroniNode,
+  folder: string,
+): object {
   const pem = `${folder}/key.pem`;
   const login = { sslmode: 'verify-ca', sslcert: pem, sslkey: pem, sslrootcert: pem };
   return {
     scope: OWN_NAME,
     name: node,
     restapi: {
-      listen: at(network.restApi),
-      connect_address: at(network.announced),
+      listen: formatAddress(network.restApi),
+      connect_address: formatAddress(network.announced),
       // Nodes only read each other's state, so a random password locks the write endpoints.
       authentication: { username: OWN_NAME, password: randomUUID() },
     },
     etcd3: {
-      hosts: [at(network.etcdClients)],
+      hosts: [formatAddress(network.etcdClients)],
       // SAFETY: otherwise Patroni would discover other etcd members and bypass partitions.
       use_proxies: true,
       protocol: 'https',
@@ -51,13 +54,13 @@ export function patroniConfig({ node, network, tunables }: PatroniNode, folder: 
     // SAFETY: a watchdog would reset this machine when a node is paused.
     watchdog: { mode: 'off' },
     bootstrap: {
-      dcs: sharedConfig(tunables),
+      dcs: sharedConfig(config),
       initdb: [{ auth: 'reject' }, { encoding: 'UTF8' }],
       post_bootstrap: 'psql --no-psqlrc --set ON_ERROR_STOP=1 --file setup.sql --dbname',
     },
     postgresql: {
-      listen: `${network.gateway},${at(network.postgres)}`,
-      connect_address: at(network.announced),
+      listen: `${network.gateway},${formatAddress(network.postgres)}`,
+      connect_address: formatAddress(network.announced),
       data_dir: `${folder}/home/data`,
       pgpass: `${folder}/pgpass`,
       authentication: {
@@ -75,9 +78,9 @@ export function patroniConfig({ node, network, tunables }: PatroniNode, folder: 
 }
 
 /** Returns the cluster-wide configuration that Patroni stores in etcd. */
-function sharedConfig(tunables: Tunables): object {
-  const ttl = ttlSeconds(tunables);
-  const isSync = tunables['replication'] === 'sync';
+function sharedConfig(config: Tunables): object {
+  const ttl = ttlSeconds(config);
+  const isSync = config['replication'] === 'sync';
   return {
     // Patroni's rule: loop_wait + 2 * retry_timeout <= ttl.
     ttl,
@@ -107,9 +110,9 @@ export function etcdEnvironment({ node, network }: PatroniNode): Readonly<Record
     HTTPS_PROXY: proxy,
     ETCD_NAME: node,
     ETCD_DATA_DIR: 'home/etcd',
-    ETCD_LISTEN_CLIENT_URLS: `https://${at(network.etcdClients)}`,
-    ETCD_ADVERTISE_CLIENT_URLS: `https://${at(network.etcdClients)}`,
-    ETCD_LISTEN_PEER_URLS: `https://${at(network.etcdPeers)}`,
+    ETCD_LISTEN_CLIENT_URLS: `https://${formatAddress(network.etcdClients)}`,
+    ETCD_ADVERTISE_CLIENT_URLS: `https://${formatAddress(network.etcdClients)}`,
+    ETCD_LISTEN_PEER_URLS: `https://${formatAddress(network.etcdPeers)}`,
     ETCD_INITIAL_ADVERTISE_PEER_URLS: urlOf(node),
     ETCD_INITIAL_CLUSTER: Object.keys(hosts)
       .map((name) => `${name}=${urlOf(name)}`)
@@ -120,6 +123,6 @@ export function etcdEnvironment({ node, network }: PatroniNode): Readonly<Record
   };
 }
 
-function at({ host, port }: Place): string {
+function formatAddress({ host, port }: Place): string {
   return `${host}:${port}`;
 }

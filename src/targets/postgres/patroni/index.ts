@@ -54,14 +54,14 @@ export function makePatroniTarget(): Target {
     portDefault: 5432,
     readModes: ['primary'],
     choices: { replication: ['async', 'sync'], ttl: ['10s', '20s', '30s'] },
-    documented: (tunables, deployment) => ({
-      ...COMMON.documented(tunables, deployment),
+    documented: (config, deployment) => ({
+      ...COMMON.documented(config, deployment),
       weaker: {
         allows: ['stale-read'],
         note: 'a deposed primary serves reads until Patroni stops it',
       },
       weaknesses: [
-        ...failoverWeaknesses(tunables, deployment),
+        ...failoverWeaknesses(config, deployment),
         ...durabilityWeaknesses(deployment.servers),
       ],
     }),
@@ -78,10 +78,10 @@ export function makePatroniTarget(): Target {
     // Even a synchronous commit waits for only one standby, not for a majority.
     answersAlone: () => true,
     // A new etcd leader renews all leases, so the primary's lease may last twice its TTL.
-    failover: { status: statusOf, timeoutNs: (tunables) => 2 * ttlSeconds(tunables) * SECOND },
-    remarks: (tunables) => [
+    failover: { status: statusOf, timeoutNs: (config) => 2 * ttlSeconds(config) * SECOND },
+    remarks: (config) => [
       'failover and recovery are slow: for faults that target the leader, pass ' +
-        `--nemesis-interval ${3 * ttlSeconds(tunables)}s`,
+        `--nemesis-interval ${3 * ttlSeconds(config)}s`,
     ],
     launch: patroniNode,
     // Patroni restarts a crashed server, so only the log shows the crash.

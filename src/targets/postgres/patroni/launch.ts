@@ -10,7 +10,7 @@ import type { Programs } from '../launch.ts';
 import type { PatroniNode } from './config.ts';
 import { networkOf } from './network.ts';
 
-const KEEPER = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
+const WRAPPER_PATH = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
 
 /** The argument of `wrapper.ts`. */
 export interface KeptPatroni extends PatroniNode {
@@ -23,7 +23,7 @@ export interface KeptPatroni extends PatroniNode {
 const identities = new Map<string, string>();
 
 /** Returns the command of a node on this machine. */
-export function patroniNode(request: LaunchRequest, tunables: Tunables): LaunchSpec {
+export function patroniNode(request: LaunchRequest, config: Tunables): LaunchSpec {
   const { node, clusterId, dataDir, peers } = request;
   if (peers.length === 0) {
     throw usageError({
@@ -38,10 +38,16 @@ export function patroniNode(request: LaunchRequest, tunables: Tunables): LaunchS
   const programs = { folder: path.dirname(file), env, root, moreFolders: ['usr/bin'] };
   const cluster = JSON.stringify([clusterId, network.etcdHosts]);
   if (!identities.has(cluster)) identities.set(cluster, newIdentity(programs, network.etcdHosts));
-  const kept: KeptPatroni = { node, network, tunables, programs, dataDir: path.resolve(dataDir) };
+  const launch: KeptPatroni = {
+    node,
+    network,
+    sqlConfig: config,
+    programs,
+    dataDir: path.resolve(dataDir),
+  };
   return {
     command: process.execPath,
-    args: [KEEPER, JSON.stringify(kept)],
+    args: [WRAPPER_PATH, JSON.stringify(launch)],
     // Other users can read a process's arguments, but not its environment.
     env: { GONG_PATRONI_KEY: defined(identities.get(cluster), 'the cluster has a certificate') },
     hasDetachedChildren: true,
@@ -55,6 +61,6 @@ function newIdentity({ folder, env }: Programs, hosts: readonly string[]): strin
     '-newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -keyout -',
     '-addext basicConstraints=CA:TRUE',
     `-addext subjectAltName=${hosts.map((host) => `IP:${host}`).join(',')}`,
-  ].flatMap((words) => words.split(' '));
+  ].flatMap((line) => line.split(' '));
   return execFileSync(path.join(folder, 'openssl'), args, { env, encoding: 'utf8', stdio: 'pipe' });
 }

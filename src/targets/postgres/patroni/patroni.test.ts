@@ -11,7 +11,7 @@ import { networkOf, receive } from './network.ts';
 
 const host = '127.0.0.1';
 const NODES = ['n1', 'n2', 'n3'].map((name) => nodeId(name));
-const TUNABLES = {
+const SETTINGS = {
   isolation: 'serializable',
   user: '',
   database: '',
@@ -63,13 +63,13 @@ test.each([
     postgres: await echo('postgres'),
     restApi: await echo('rest'),
   });
-  const socket = await open(placeOf(server));
+  const socket = await open(serverAddress(server));
   expect(await text(socket.end(bytes))).toBe(name + bytes);
 });
 
 test('Patroni uses only its own etcd member, and privileged access requires the certificate', () => {
-  const tunables = { ...TUNABLES, replication: 'sync' };
-  const node = { node: 'n1', network: networkOf(requestOf('n1')), tunables };
+  const config = { ...SETTINGS, replication: 'sync' };
+  const node = { node: 'n1', network: networkOf(requestOf('n1')), sqlConfig: config };
   expect(patroniConfig(node, '/private')).toMatchObject({
     etcd3: { use_proxies: true },
     watchdog: { mode: 'off' },
@@ -88,14 +88,14 @@ test('Patroni uses only its own etcd member, and privileged access requires the 
 test.each([
   ['leader', ['false', '0000001A0000000000000004']],
   ['follower', ['true', '26']],
-])('the term of a Patroni %s is its PostgreSQL timeline', async (role, answers) => {
-  const status = await statusOf(async () => ({ value: answers.shift(), matched: 1 }));
+])('the term of a Patroni %s is its PostgreSQL timeline', async (role, responses) => {
+  const status = await statusOf(async () => ({ value: responses.shift(), matched: 1 }));
   expect(status).toEqual({ role, term: 26 });
 });
 
 test('a standby that does not stream yet has no term', async () => {
-  const answers = ['true'];
-  const status = await statusOf(async () => ({ value: answers.shift(), matched: 0 }));
+  const responses = ['true'];
+  const status = await statusOf(async () => ({ value: responses.shift(), matched: 0 }));
   expect(status).toEqual({ role: 'follower' });
 });
 
@@ -110,7 +110,7 @@ test('the Patroni target rejects a single node and a cluster without link proxie
   );
 });
 
-function placeOf(server: Server): Place {
+function serverAddress(server: Server): Place {
   return { host, port: (server.address() as AddressInfo).port };
 }
 
@@ -122,5 +122,5 @@ async function echo(name: string): Promise<Place> {
   });
   onTestFinished(() => void server.close());
   await once(server.listen(0, host), 'listening');
-  return placeOf(server);
+  return serverAddress(server);
 }

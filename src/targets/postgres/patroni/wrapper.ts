@@ -11,12 +11,12 @@ import { receive } from './network.ts';
 import { STARTER } from './starter.ts';
 
 // Gong generated this argument, so it needs no validation.
-const kept = JSON.parse(process.argv[2] ?? '') as KeptPatroni;
-const { network } = kept;
-const home = path.join(kept.dataDir, 'patroni');
+const launch = JSON.parse(process.argv[2] ?? '') as KeptPatroni;
+const { network } = launch;
+const home = path.join(launch.dataDir, 'patroni');
 mkdirSync(home, { recursive: true });
-const access = await accessFor('nobody', kept.programs, home);
-const folder = await privateFolder();
+const access = await accessFor('nobody', launch.programs, home);
+const folder = await createPrivateDirectory();
 const usr = path.dirname(access.programs.folder);
 const steps = new Steps({
   ...access.options,
@@ -24,7 +24,7 @@ const steps = new Steps({
   // Nothing is inherited: PATRONI_*, ETCD_* and PG* are meant for the user's own servers.
   env: {
     ...access.programs.env,
-    ...etcdEnvironment(kept),
+    ...etcdEnvironment(launch),
     PATH: `${usr}/lib/postgresql/15/bin:${usr}/bin:/usr/bin:/bin`,
     HOME: folder,
     PGHOSTADDR: network.gateway,
@@ -56,7 +56,7 @@ process.exit(
 );
 
 /** Creates a directory for secrets outside the data directory, which a run may archive. */
-async function privateFolder(): Promise<string> {
+async function createPrivateDirectory(): Promise<string> {
   const made = mkdtempSync('/tmp/gong-patroni-');
   await removeAtEnd(made);
   const identity = process.env['GONG_PATRONI_KEY'] ?? '';
@@ -64,7 +64,7 @@ async function privateFolder(): Promise<string> {
     'key.pem': identity,
     // etcd rejects a CA file that contains a private key.
     'cert.pem': identity.slice(identity.indexOf('-----BEGIN CERTIFICATE')),
-    'patroni.json': JSON.stringify(patroniConfig(kept, made)),
+    'patroni.json': JSON.stringify(patroniConfig(launch, made)),
     'setup.sql': SETUP_SQL,
     'start.py': STARTER,
   };

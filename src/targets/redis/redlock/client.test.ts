@@ -14,7 +14,7 @@ vi.setConfig({ testTimeout: 300_000 });
 const [PONG, YES, NO] = ['+PONG\r\n', ':1\r\n', ':0\r\n'];
 const HOUR_MS = 3_600_000;
 const drop = (socket: Socket) => socket.destroy();
-const tear = (socket: Socket) => socket.end(':1');
+const sendPartialReply = (socket: Socket) => socket.end(':1');
 
 function clientOf(target: Target, url: string) {
   const client = target.connect(url, {
@@ -26,50 +26,56 @@ function clientOf(target: Target, url: string) {
   return (f: string, value: Json) => client.invoke({ f, key: 'k', value }, 120 * SECOND);
 }
 
-async function answering(...answers: Parameters<typeof startAnswering>[0]) {
-  const server = await startAnswering(answers);
+async function startScriptedServer(...responses: Parameters<typeof startAnswering>[0]) {
+  const server = await startAnswering(responses);
   onTestFinished(() => server[Symbol.asyncDispose]());
-  return { server, ask: clientOf(makeRedlockTarget([server.url]), server.url) };
+  return { server, invoke: clientOf(makeRedlockTarget([server.url]), server.url) };
 }
 
-test.each([drop, tear])(
+test.each([drop, sendPartialReply])(
   'a Redlock acquire without a complete reply is undone and not retried (%#)',
   async (end) => {
-    const { server, ask } = await answering(PONG, end, YES);
-    expect(await ask('acquire', null)).toMatchObject({ type: 'fail' });
+    const { server, invoke } = await startScriptedServer(PONG, end, YES);
+    expect(await invoke('acquire', null)).toMatchObject({ type: 'fail' });
     expect(server.seen).toHaveLength(3);
     expect(server.seen[2]).not.toBe(server.seen[1]);
   },
 );
 
-test.each([drop, tear])(
+test.each([drop, sendPartialReply])(
   'a Redlock release without a complete reply has an unknown outcome (%#)',
   async (end) => {
-    const { server, ask } = await answering(PONG, (socket) => socket.end(YES), PONG, end, PONG);
-    expect(await ask('acquire', null)).toEqual({ type: 'ok', value: 1 });
+    const { server, invoke } = await startScriptedServer(
+      PONG,
+      (socket) => socket.end(YES),
+      PONG,
+      end,
+      PONG,
+    );
+    expect(await invoke('acquire', null)).toEqual({ type: 'ok', value: 1 });
     await server.idle();
-    expect(await ask('release', 1)).toMatchObject({ type: 'info' });
-    expect(await ask('release', 1)).toMatchObject({ type: 'fail' });
+    expect(await invoke('release', 1)).toMatchObject({ type: 'info' });
+    expect(await invoke('release', 1)).toMatchObject({ type: 'fail' });
     expect(server.seen).toHaveLength(5);
   },
 );
 
 test('a denied acquire counts as "lock is held" only while a client holds the lock', async () => {
-  const { ask } = await answering(PONG, NO, NO, PONG, YES, PONG, NO, NO);
-  expect(await ask('acquire', null)).toMatchObject({ type: 'fail' });
-  await ask('acquire', null);
-  expect(await ask('acquire', null)).toMatchObject({ type: 'ok', applied: false });
+  const { invoke } = await startScriptedServer(PONG, NO, NO, PONG, YES, PONG, NO, NO);
+  expect(await invoke('acquire', null)).toMatchObject({ type: 'fail' });
+  await invoke('acquire', null);
+  expect(await invoke('acquire', null)).toMatchObject({ type: 'ok', applied: false });
 });
 
 test('a client no longer holds a lock that expired, or that it could not extend', async () => {
-  const { ask } = await answering(PONG, YES, PONG, YES, PONG, NO, NO, PONG, YES, PONG);
-  await ask('acquire', HOUR_MS);
-  expect(await ask('renew', [1, HOUR_MS])).toEqual({ type: 'ok', value: [1, HOUR_MS] });
-  expect(await ask('renew', [1, HOUR_MS])).toMatchObject({ type: 'ok', applied: false });
-  await ask('acquire', HOUR_MS);
+  const { invoke } = await startScriptedServer(PONG, YES, PONG, YES, PONG, NO, NO, PONG, YES, PONG);
+  await invoke('acquire', HOUR_MS);
+  expect(await invoke('renew', [1, HOUR_MS])).toEqual({ type: 'ok', value: [1, HOUR_MS] });
+  expect(await invoke('renew', [1, HOUR_MS])).toMatchObject({ type: 'ok', applied: false });
+  await invoke('acquire', HOUR_MS);
   const later = Date.now() + HOUR_MS;
   using _clock = vi.spyOn(Date, 'now').mockReturnValue(later);
-  expect(await ask('release', 2)).toMatchObject({ type: 'ok', applied: false });
+  expect(await invoke('release', 2)).toMatchObject({ type: 'ok', applied: false });
 });
 
 test.runIf(await present('redis')).each([

@@ -5,12 +5,12 @@ import { Connection, countdown } from '../connection.ts';
 import { isRefusal, type Reply } from '../reply.ts';
 
 /** Every Redlock lock expires, so 30 days, longer than any run, stands for "never". */
-const FOR_GOOD_MS = 30 * 24 * 3_600_000;
+const NO_EXPIRY_MS = 30 * 24 * 3_600_000;
 /** The library waits for all servers, so each gets only this share of an operation's time. */
-const SERVER_SHARE = 1 / 5;
+const SERVER_TIMEOUT_SHARE = 1 / 5;
 
 /** The context of one lock operation. */
-interface Attempt {
+interface LockOperation {
   readonly redlock: Redlock;
   readonly servers: readonly ScriptServer[];
   readonly key: string;
@@ -41,7 +41,7 @@ export class LockClient implements Client {
     const ping = await this.#own.exchange(['PING'], leftNs() / 2);
     // No lock request has been sent yet.
     if (ping.type !== 'reply') return { type: 'fail', error: ping.error };
-    const timeoutNs = (): number => Math.min(leftNs(), deadlineNs * SERVER_SHARE);
+    const timeoutNs = (): number => Math.min(leftNs(), deadlineNs * SERVER_TIMEOUT_SHARE);
     const servers = this.#all.map((connection) => new ScriptServer(connection, timeoutNs));
     const attempt = { redlock: new Package(servers, { retryCount: 0 }), servers, key, value };
     if (f === 'acquire') return this.#acquire(attempt);
@@ -53,7 +53,7 @@ export class LockClient implements Client {
     if (lock.expiration <= Date.now()) return { type: 'ok', value, applied: false };
     if (f === 'release') return release(attempt, lock);
     // A lock without expiry needs no extension.
-    if (leaseMs !== null && !(await isExtended(attempt, lock, Number(leaseMs)))) {
+    if (leaseMs !== null && !(await tryExtend(attempt, lock, Number(leaseMs)))) {
       return { type: 'ok', value, applied: false };
     }
     this.#grants.keep(key, lock, Number(token));
@@ -64,55 +64,55 @@ export class LockClient implements Client {
     await Promise.all(this.#all.map((connection) => connection[Symbol.asyncDispose]()));
   }
 
-  async #acquire({ redlock, servers, key, value }: Attempt): Promise<Completion> {
-    const lock = await redlock.lock(key, Number(value ?? FOR_GOOD_MS)).catch(refused);
+  async #acquire({ redlock, servers, key, value }: LockOperation): Promise<Completion> {
+    const lock = await redlock.lock(key, Number(value ?? NO_EXPIRY_MS)).catch(ignoreLockError);
     if (lock !== undefined) return { type: 'ok', value: this.#grants.keep(key, lock) };
-    const answers = servers.filter(({ first }) => typeof first === 'number').length;
-    if (answers > servers.length / 2 && this.#grants.isHeld(key)) {
+    const responses = servers.filter(({ first }) => typeof first === 'number').length;
+    if (responses > servers.length / 2 && this.#grants.isHeld(key)) {
       return { type: 'ok', value: null, applied: false };
     }
     // Redlock may deny a free lock, as on a split vote. The lock was certainly not granted.
-    return { type: 'fail', error: `not granted: ${votesOf(servers)}` };
+    return { type: 'fail', error: `not granted: ${formatVotes(servers)}` };
   }
 }
 
 async function release(
-  { redlock, servers, value }: Attempt,
+  { redlock, servers, value }: LockOperation,
   lock: Redlock.Lock,
 ): Promise<Completion> {
-  const done = await redlock.unlock(lock).then(() => true, refused);
+  const done = await redlock.unlock(lock).then(() => true, ignoreLockError);
   // Without a majority of replies, the lock may be free now or become free later.
   return done === true
     ? { type: 'ok', value }
-    : { type: 'info', error: `not released: ${votesOf(servers)}` };
+    : { type: 'info', error: `not released: ${formatVotes(servers)}` };
 }
 
 /** Returns false when the lock is lost: the library releases it after a failed extension. */
-async function isExtended(
-  { redlock }: Attempt,
+async function tryExtend(
+  { redlock }: LockOperation,
   lock: Redlock.Lock,
   leaseMs: number,
 ): Promise<boolean> {
   const { expiration } = lock;
-  const extended = await redlock.extend(lock, leaseMs).catch(refused);
+  const extended = await redlock.extend(lock, leaseMs).catch(ignoreLockError);
   // If the lock expired meanwhile, another client may have held it in between.
   return extended !== undefined && Date.now() < expiration;
 }
 
 /** The library reports a missing majority as a `LockError`. Any other error is a bug. */
-function refused(error: unknown): undefined {
+function ignoreLockError(error: unknown): undefined {
   if (error instanceof Error && error.name === 'LockError') return undefined;
   throw error;
 }
 
-function votesOf(servers: readonly ScriptServer[]): string {
-  const answers = servers.map(({ first }) => first);
-  const error = answers.find((one) => one instanceof Error);
-  const votes = `${answers.filter((one) => one === 1).length} of ${servers.length} servers agreed`;
+function formatVotes(servers: readonly ScriptServer[]): string {
+  const responses = servers.map(({ first }) => first);
+  const error = responses.find((one) => one instanceof Error);
+  const votes = `${responses.filter((one) => one === 1).length} of ${servers.length} servers agreed`;
   return error === undefined ? votes : `${votes} (${error.message})`;
 }
 
-type Words = readonly Redlock.EvalArg[];
+type ScriptArgs = readonly Redlock.EvalArg[];
 type Callback = (error: Error | null, reply: Reply) => void;
 
 /** Adapts a Redis connection to the library's interface for one operation, without retries. */
@@ -127,16 +127,16 @@ class ScriptServer implements Redlock.CompatibleRedisClient {
     this.#timeoutNs = timeoutNs;
   }
 
-  evalsha(hash: string, args: Words, callback: Callback): void {
+  evalsha(hash: string, args: ScriptArgs, callback: Callback): void {
     void this.#run(['EVALSHA', hash, ...args], callback);
   }
 
-  eval(args: Words, callback?: Callback): void {
+  eval(args: ScriptArgs, callback?: Callback): void {
     void this.#run(['EVAL', ...args], callback);
   }
 
-  async #run(words: Words, callback?: Callback): Promise<void> {
-    const sent = await this.#connection.exchange(words.map(String), this.#timeoutNs());
+  async #run(command: ScriptArgs, callback?: Callback): Promise<void> {
+    const sent = await this.#connection.exchange(command.map(String), this.#timeoutNs());
     const reply = sent.type === 'reply' ? sent.reply : { refusal: sent.error };
     const error = isRefusal(reply) ? new Error(reply.refusal) : null;
     // After NOSCRIPT, the library sends the full script.

@@ -20,9 +20,9 @@ export async function startCluster(
 ): Promise<LocalCluster> {
   const directory = mkdtempSync(join(tmpdir(), 'gong-redis-'));
   closing.defer(() => rmSync(directory, { recursive: true, force: true }));
-  const places = { dataDir: join(directory, 'data'), logDir: join(directory, 'logs') };
+  const directories = { dataDir: join(directory, 'data'), logDir: join(directory, 'logs') };
   const cluster = closing.use(
-    await launchLocalCluster({ ...places, target, nodes, settings, clusterId: 'test' }),
+    await launchLocalCluster({ ...directories, target, nodes, settings, clusterId: 'test' }),
   );
   await untilServing(target, cluster);
   return cluster;
