@@ -21,8 +21,8 @@ const RESPONSE_NS_MAX = 15 * SECOND;
 const PROBE_NS_MAX = 500 * MILLISECOND;
 const PROBE_INTERVAL_NS = 20 * MILLISECOND;
 /** The fallback kind of damage, which is possible with any data. */
-const DEFAULT_DAMAGE: DamageKind = 'bit-flip';
-const KINDS: readonly DamageKind[] = [DEFAULT_DAMAGE, 'missing-file', 'snapshot'];
+const FALLBACK: DamageKind = 'bit-flip';
+const KINDS: readonly DamageKind[] = [FALLBACK, 'missing-file', 'snapshot'];
 /** Any bit would do; this one is in the middle of the byte. */
 const FLIPPED_BIT = 0x10;
 
@@ -51,7 +51,7 @@ interface DamagedNode {
   readonly undo: (stored: NodeFiles) => Promise<void>;
 }
 
-interface AppliedDamage {
+interface Outcome {
   readonly done: DamageKind;
   readonly damage: Damage;
 }
@@ -103,15 +103,12 @@ class Damager implements DamageControl {
     await processes.kill(node);
     // A restart may create another log file, so it is worth a retry. A snapshot takes longer.
     const mayComeSoon = wanted === 'missing-file';
-    let found = await this.#applyFirstPossible(
-      node,
-      mayComeSoon ? [wanted] : [wanted, DEFAULT_DAMAGE],
-    );
+    let found = await this.#tryDamage(node, mayComeSoon ? [wanted] : [wanted, FALLBACK]);
     if (found === undefined && mayComeSoon) {
       await processes.start(node);
       await this.#awaitReaction(node);
       await processes.kill(node);
-      found = await this.#applyFirstPossible(node, [wanted, DEFAULT_DAMAGE]);
+      found = await this.#tryDamage(node, [wanted, FALLBACK]);
     }
     await processes.start(node);
     const response = await this.#awaitReaction(node);
@@ -124,10 +121,7 @@ class Damager implements DamageControl {
   }
 
   /** Applies the first kind of damage that is possible with the node's current data. */
-  async #applyFirstPossible(
-    node: NodeId,
-    kinds: readonly DamageKind[],
-  ): Promise<AppliedDamage | undefined> {
+  async #tryDamage(node: NodeId, kinds: readonly DamageKind[]): Promise<Outcome | undefined> {
     const { files, target } = this.#options;
     await using stored = await files.open(node);
     for (const done of kinds) {

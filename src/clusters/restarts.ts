@@ -33,7 +33,7 @@ export function withRestarts(cluster: Cluster, options: RestartParts): Cluster {
     },
   };
   return extended(cluster, {
-    restarts: new RollingRestarts({ ...options, cluster, processes, end }),
+    restarts: new Restarter({ ...options, cluster, processes, end }),
   });
 }
 
@@ -44,7 +44,7 @@ type RestarterOptions = RestartParts & {
   readonly end: Readonly<Record<'stop' | 'kill', (node: NodeId) => Promise<boolean>>>;
 };
 
-class RollingRestarts implements RestartControl {
+class Restarter implements RestartControl {
   readonly #options: RestarterOptions;
 
   constructor(options: RestarterOptions) {

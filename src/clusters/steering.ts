@@ -56,7 +56,7 @@ interface Leader {
 }
 
 /** An admin request that is retried until its effect is observed. */
-interface RetriedRequest {
+interface AdminTask {
   readonly requested: AdminRequest['asked'];
   readonly limitNs: number;
   /** Returns true once the cluster is in the requested state. */
@@ -90,18 +90,16 @@ class AdminOperations {
   #change(voters: readonly NodeId[]): Promise<AdminRequest> {
     const { admin } = this.#options.target;
     let known: Members | undefined;
-    return this.#retryUntilDone({
+    return this.#retry({
       requested: voters,
       limitNs: CHANGE_NS_MAX,
       isDone: async ({ node }) => {
         known = await this.#members(node);
-        return (
-          known !== undefined && isMembershipStable(known) && haveSameNodes(known.voters, voters)
-        );
+        return known !== undefined && isStable(known) && haveSameNodes(known.voters, voters);
       },
       send: async ({ node }, timeoutNs) => {
         // Do not send a request while a change is in progress: it may be this same change.
-        if (known === undefined || !isMembershipStable(known)) return undefined;
+        if (known === undefined || !isStable(known)) return undefined;
         const limitNs = Math.min(timeoutNs, CHANGE_RESPONSE_NS_MAX);
         return admin?.changeMembers?.(this.#cluster.url(node), voters, limitNs);
       },
@@ -112,7 +110,7 @@ class AdminOperations {
     const { admin } = this.#options.target;
     let led: AdminRequest['led'];
     let termBefore: number | undefined;
-    const request = await this.#retryUntilDone({
+    const request = await this.#retry({
       requested: to,
       limitNs: TRANSFER_NS_MAX,
       isDone: async ({ node, term }) => {
@@ -129,12 +127,7 @@ class AdminOperations {
   }
 
   /** Sends the request to the leader until it takes effect. Admin requests are idempotent. */
-  async #retryUntilDone({
-    requested,
-    limitNs,
-    isDone,
-    send,
-  }: RetriedRequest): Promise<AdminRequest> {
+  async #retry({ requested, limitNs, isDone, send }: AdminTask): Promise<AdminRequest> {
     const { clock, signal } = this.#options;
     const startedNs = clock.now();
     const leftNs = (): number => startedNs + limitNs - clock.now();
@@ -195,7 +188,7 @@ function markUnconfirmed(outcome: AdminOutcome): AdminOutcome {
     : outcome;
 }
 
-function isMembershipStable({ outgoing, isCommitted = true }: Members): boolean {
+function isStable({ outgoing, isCommitted = true }: Members): boolean {
   return outgoing.length === 0 && isCommitted;
 }
 

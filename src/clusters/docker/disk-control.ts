@@ -26,7 +26,7 @@ const SLOW_PROBE_MS = 6_000;
 const PROBE_MS_MAX = 60_000;
 const PROBE_INTERVAL_MS = 20;
 /** The directory for probe files. It belongs to the file system, so nodes do not read it. */
-const PROBE_DIRECTORY = 'lost+found';
+const PROBE_DIR = 'lost+found';
 
 /**
  * A shell function that finds a container's cgroup under any name, for cgroup v1 or v2. Throttling
@@ -52,7 +52,7 @@ export const DISKS_FEATURE: PodFeature = {
     return {
       controls: async (pods) => ({
         disks: new KeptDisks(manager, pods),
-        files: createFileControl(manager),
+        files: fileControl(manager),
       }),
       // The devices disappear with the manager's container, which is removed by its run labels.
       [Symbol.asyncDispose]: async () => {},
@@ -109,7 +109,7 @@ export class KeptDisks implements DiskControl {
     });
     // Two marker files distinguish a power failure from a crash. The synced file must survive.
     const synced = (node: NodeId): string => `mounted ${node}
-/usr/sbin/xfs_io -f -c 'pwrite -q 0 4096' -c fsync /mnt/${node}/${PROBE_DIRECTORY}/synced`;
+/usr/sbin/xfs_io -f -c 'pwrite -q 0 4096' -c fsync /mnt/${node}/${PROBE_DIR}/synced`;
     await this.#manager.run(nodes.map(synced).join('\n'));
     // Pause all nodes first, so that they lose power at the same moment.
     const running = nodes.filter((node) => processes.pid(node) !== undefined);
@@ -118,7 +118,7 @@ export class KeptDisks implements DiskControl {
     // the node were killed first, the following unmount would flush all of its data.
     const fail = (node: NodeId): string => `/usr/sbin/xfs_io -x -c shutdown /mnt/${node}`;
     // The unsynced file must be lost: all nodes are paused, so no other fsync can flush it.
-    const unsynced = (node: NodeId): string => `echo 1 >/mnt/${node}/${PROBE_DIRECTORY}/unsynced`;
+    const unsynced = (node: NodeId): string => `echo 1 >/mnt/${node}/${PROBE_DIR}/unsynced`;
     await this.#manager.run([...nodes.map(unsynced), ...nodes.map(fail)].join('\n'));
     await allEnded(nodes.map((node) => processes.kill(node)));
     await this.#manager.run(nodes.map((node) => `repaired ${node}`).join('\n'));
@@ -145,20 +145,20 @@ export class KeptDisks implements DiskControl {
   }
 
   async #inject(node: NodeId, trouble: DiskTrouble): Promise<void> {
-    const mountedPath = `/mnt/${node}`;
+    const mount = `/mnt/${node}`;
     switch (trouble.type) {
       case 'full':
         // A large allocation succeeds only in part; smaller allocations fill the remaining space.
         await this.#manager.run(`
-sync -f ${mountedPath}
+sync -f ${mount}
 for size in 1G 1G 1M 64K 4K 4K; do
-  fallocate -l $size ${mountedPath}/${PROBE_DIRECTORY}/full-$size 2>/dev/null || true
+  fallocate -l $size ${mount}/${PROBE_DIR}/full-$size 2>/dev/null || true
 done
-until ! dd if=/dev/zero bs=4096 count=64 2>/dev/null >>${mountedPath}/${PROBE_DIRECTORY}/full; do :; done
-sync -f ${mountedPath}`);
+until ! dd if=/dev/zero bs=4096 count=64 2>/dev/null >>${mount}/${PROBE_DIR}/full; do :; done
+sync -f ${mount}`);
         return;
       case 'read-only':
-        await this.#manager.run(`mount -o remount,abort ${mountedPath}`);
+        await this.#manager.run(`mount -o remount,abort ${mount}`);
         return;
       case 'slow':
         await this.#throttle(node, trouble.writesPerSecond);
@@ -173,7 +173,7 @@ sync -f ${mountedPath}`);
       case 'full':
         for (const node of nodes) {
           await this.#manager.run(
-            `mounted ${node}\nrm -f /mnt/${node}/${PROBE_DIRECTORY}/*\nunmounted ${node}`,
+            `mounted ${node}\nrm -f /mnt/${node}/${PROBE_DIR}/*\nunmounted ${node}`,
           );
         }
         return;
@@ -239,7 +239,7 @@ sh -c 'group=$1; [ -z "$group" ] || echo $$ >"$group/cgroup.procs"
   output=$(/usr/sbin/xfs_io -f ${args.join(' ').replaceAll("'", '"')} "$2" 2>&1)
   read ended rest </proc/uptime
   echo "$started $ended" $output >/tmp/look.$3 && mv /tmp/look.$3 /tmp/look-$3
-' look "$(group ${id})" /mnt/${node}/${PROBE_DIRECTORY}/look ${node} </dev/null >/dev/null 2>&1 &`;
+' look "$(group ${id})" /mnt/${node}/${PROBE_DIR}/look ${node} </dev/null >/dev/null 2>&1 &`;
     });
     await this.#manager.run(`${FIND_CGROUP_SCRIPT}\n${begin.join('\n')}`);
     const deadline = performance.now() + limitMs;
@@ -250,20 +250,13 @@ sh -c 'group=$1; [ -z "$group" ] || echo $$ >"$group/cgroup.procs"
         const match = /^([\d.]+) ([\d.]+) ?(.*)\n/.exec(output);
         if (match === null) continue;
         const tookNs = Math.round((Number(match[2]) - Number(match[1])) * SECOND);
-        observations.set(node, {
-          type: 'write',
-          node,
-          isHealed,
-          error: parseErrno(match[3] ?? ''),
-          tookNs,
-        });
+        const error = parseErrno(match[3] ?? '');
+        observations.set(node, { type: 'write', node, isHealed, error, tookNs });
       }
       await sleep(PROBE_INTERVAL_MS);
     }
     if (isHealed) {
-      const clean = nodes.map(
-        (node) => `rm -f /mnt/${node}/${PROBE_DIRECTORY}/look\nunmounted ${node}`,
-      );
+      const clean = nodes.map((node) => `rm -f /mnt/${node}/${PROBE_DIR}/look\nunmounted ${node}`);
       await this.#manager.run(clean.join('\n'));
     }
     const tookNs = limitMs * MILLISECOND;
@@ -275,7 +268,7 @@ sh -c 'group=$1; [ -z "$group" ] || echo $$ >"$group/cgroup.procs"
   /** Reports which of the two marker files survived the power failure. */
   async #checkMarkerFiles(node: NodeId): Promise<DiskLook> {
     const found = await this.#manager.run(`mounted ${node}
-cd /mnt/${node}/${PROBE_DIRECTORY}
+cd /mnt/${node}/${PROBE_DIR}
 for file in synced unsynced; do [ ! -s $file ] || echo "has $file"; done
 rm -f synced unsynced
 cd /
@@ -304,7 +297,7 @@ function parseErrno(text: string): string | null {
 }
 
 /** Gives access to the files of stopped nodes, on disks that a `DiskManager` created. */
-function createFileControl(manager: DiskKeeper): FileControl {
+function fileControl(manager: DiskKeeper): FileControl {
   return {
     async open(node) {
       // The mount of a node that has just exited may still exist.
@@ -315,9 +308,8 @@ function createFileControl(manager: DiskKeeper): FileControl {
 }
 
 function openNodeFiles(manager: DiskKeeper, node: NodeId): NodeFiles {
-  const mountedPath = (path: string): string => shellQuote(`/mnt/${node}/${path}`);
-  const stashedPath = (path: string): string =>
-    shellQuote(`/away/${node}/${path.replaceAll('/', '%')}`);
+  const mount = (path: string): string => shellQuote(`/mnt/${node}/${path}`);
+  const stash = (path: string): string => shellQuote(`/away/${node}/${path.replaceAll('/', '%')}`);
   return {
     async list() {
       const found = await manager.run(`cd /mnt/${node}\nfind . -type f -exec stat -c '%s %n' {} +`);
@@ -327,20 +319,16 @@ function openNodeFiles(manager: DiskKeeper, node: NodeId): NodeFiles {
     },
     async read(path, at, length) {
       const part = `iflag=skip_bytes,count_bytes skip=${at} count=${length}`;
-      const text = await manager.run(
-        `dd if=${mountedPath(path)} bs=65536 ${part} 2>/dev/null | base64`,
-      );
+      const text = await manager.run(`dd if=${mount(path)} bs=65536 ${part} 2>/dev/null | base64`);
       return Buffer.from(text, 'base64');
     },
     async write(path, at, bytes) {
       const octal = [...bytes].map((byte) => `\\${byte.toString(8).padStart(3, '0')}`).join('');
       const part = `conv=notrunc,fsync oflag=seek_bytes seek=${at}`;
-      await manager.run(`printf '${octal}' | dd of=${mountedPath(path)} ${part} 2>/dev/null`);
+      await manager.run(`printf '${octal}' | dd of=${mount(path)} ${part} 2>/dev/null`);
     },
-    takeAway: async (path) =>
-      void (await manager.run(`mv ${mountedPath(path)} ${stashedPath(path)}`)),
-    putBack: async (path) =>
-      void (await manager.run(`mv ${stashedPath(path)} ${mountedPath(path)}`)),
+    takeAway: async (path) => void (await manager.run(`mv ${mount(path)} ${stash(path)}`)),
+    putBack: async (path) => void (await manager.run(`mv ${stash(path)} ${mount(path)}`)),
     [Symbol.asyncDispose]: async () => void (await manager.run(`released ${node}`)),
   };
 }

@@ -88,7 +88,7 @@ export class DiskKeeper {
     const { engine, nodes, labels } = context;
     const { docker } = engine;
     const container = await docker.createContainer(
-      managerContainerOptions(context, await context.image('tools')),
+      managerOptions(context, await context.image('tools')),
     );
     const shell = await HolderShell.attach(docker, container);
     try {
@@ -151,10 +151,7 @@ function withErrexit(script: string): string {
 /** The host's cgroup namespace exposes the nodes' cgroups. Dockerode's types lack this option. */
 const HOST_CGROUP_NAMESPACE = { CgroupnsMode: 'host' };
 
-function managerContainerOptions(
-  context: PodSite,
-  image: string,
-): Dockerode.ContainerCreateOptions {
+function managerOptions(context: PodSite, image: string): Dockerode.ContainerCreateOptions {
   return {
     name: `${context.name}-disks`,
     Image: image,

@@ -78,7 +78,7 @@ export async function launchDockerCluster(options: DockerClusterOptions): Promis
   // Prepare the images sequentially, so that shared packages are downloaded only once.
   const { signal, say: onProgress } = options;
   const images: Image[] = [];
-  for (const name of ['reaper', 'tools', nodeImageName(options)]) {
+  for (const name of ['reaper', 'tools', imageName(options)]) {
     images.push(await ensureImage(engine, name, { onProgress, signal }));
     signal?.throwIfAborted();
   }
@@ -161,10 +161,10 @@ async function createPods(start: LaunchContext): Promise<void> {
   const { options, context, network, ports, pods, features } = start;
   const { engine, labels, nodes } = context;
   // Build the commands first, so that an invalid setting fails before any container starts.
-  const specs = nodes.map((_, i) => buildLaunchSpec(start, i));
+  const specs = nodes.map((_, i) => launchSpec(start, i));
   const [tools, image] = await Promise.all([
     context.image('tools'),
-    context.image(nodeImageName(options)),
+    context.image(imageName(options)),
   ]);
   mkdirSync(options.logDir, { recursive: true });
   await allEnded(
@@ -201,11 +201,11 @@ async function createPods(start: LaunchContext): Promise<void> {
   );
 }
 
-function nodeImageName({ container: { image }, settings }: DockerClusterOptions): string {
+function imageName({ container: { image }, settings }: DockerClusterOptions): string {
   return typeof image === 'string' ? image : image(settings);
 }
 
-function buildLaunchSpec(
+function launchSpec(
   { options, context: { nodes }, network }: LaunchContext,
   index: number,
 ): LaunchSpec {

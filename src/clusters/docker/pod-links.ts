@@ -262,13 +262,10 @@ export class PodLinks {
     );
   }
 
-  #eachAgent<R extends AgentRequest>(
-    links: readonly Link[],
-    buildRequest: (own: readonly Link[]) => R,
-  ) {
+  #eachAgent<R extends AgentRequest>(links: readonly Link[], build: (own: readonly Link[]) => R) {
     return Promise.all(
       [...Map.groupBy(links, ({ from }) => from)].map(([from, own]) =>
-        this.#agent(from).request(buildRequest(own)),
+        this.#agent(from).request(build(own)),
       ),
     );
   }

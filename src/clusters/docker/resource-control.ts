@@ -29,7 +29,7 @@ export const RESOURCE_FEATURE: PodFeature = {
 };
 
 /** The resources that an active fault leaves to a node. */
-interface ResourceLimit {
+interface Limits {
   readonly cores?: number;
   readonly memoryBytes?: number;
 }
@@ -39,7 +39,7 @@ class PodResources implements ResourceControl {
   readonly #memoryTotalBytes: number;
   readonly #faults: SeenFaults;
   /** The per-node limits of each active fault. */
-  readonly #limits = new Set<Map<NodeId, ResourceLimit>>();
+  readonly #limits = new Set<Map<NodeId, Limits>>();
 
   constructor(pods: Pods, memoryTotalBytes: number) {
     this.#pods = pods;
@@ -67,7 +67,7 @@ class PodResources implements ResourceControl {
   }
 
   limitMemory(nodes: readonly NodeId[], spareBytes: number): Promise<SeenFault> {
-    const limits = new Map<NodeId, ResourceLimit>();
+    const limits = new Map<NodeId, Limits>();
     const killed = new Set<NodeId>();
     const allowances = new DisposableStack();
     return this.#faults.begin({
@@ -86,7 +86,7 @@ class PodResources implements ResourceControl {
           allowances.use(this.#pods.excuseExits(node, isCausedByFault));
         }
         this.#limits.add(limits);
-        await allEnded(nodes.map((node) => this.#limitToUsage(node, spareBytes, limits)));
+        await allEnded(nodes.map((node) => this.#constrain(node, spareBytes, limits)));
       },
       heal: async () => {
         this.#limits.delete(limits);
@@ -117,27 +117,19 @@ class PodResources implements ResourceControl {
   }
 
   /** Returns the strictest active limit on a node. */
-  #strictestLimit(node: NodeId, what: keyof ResourceLimit): number | undefined {
+  #strictestLimit(node: NodeId, what: keyof Limits): number | undefined {
     const all = [...this.#limits].flatMap((limits) => limits.get(node)?.[what] ?? []);
     return all.length === 0 ? undefined : Math.min(...all);
   }
 
   /** Lowers the limit again after the node has freed memory, for example by garbage collection. */
-  async #tighten(
-    node: NodeId,
-    spareBytes: number,
-    limits: Map<NodeId, ResourceLimit>,
-  ): Promise<void> {
+  async #tighten(node: NodeId, spareBytes: number, limits: Map<NodeId, Limits>): Promise<void> {
     const { leftBytes } = await this.#usage(node);
     if (leftBytes === null || leftBytes <= spareBytes + MEMORY_SLACK_BYTES) return;
-    await this.#limitToUsage(node, spareBytes, limits);
+    await this.#constrain(node, spareBytes, limits);
   }
 
-  async #limitToUsage(
-    node: NodeId,
-    spareBytes: number,
-    limits: Map<NodeId, ResourceLimit>,
-  ): Promise<void> {
+  async #constrain(node: NodeId, spareBytes: number, limits: Map<NodeId, Limits>): Promise<void> {
     for (let tries = 1; ; tries++) {
       const { neededBytes } = await this.#usage(node);
       const wantedBytes = neededBytes + spareBytes + (tries - 1) * MEMORY_STEP_BYTES;

@@ -36,10 +36,7 @@ export function firstRules(node: NodeId, pods: readonly Place[]): string {
             `-m owner ! --uid-owner ${AGENT_UID} -j REDIRECT --to-ports ${proxyPort(i)}`,
         ],
   );
-  const counters = others.flatMap((pod) => [
-    inboundDropChain(pod.node),
-    responseDropChain(pod.node),
-  ]);
+  const counters = others.flatMap((pod) => [requestChain(pod.node), replyChain(pod.node)]);
   return lines(
     '*nat',
     ':OUTPUT ACCEPT [0:0]',
@@ -81,14 +78,10 @@ export function wireRules(
           ? [`${from} -p tcp -m multiport --sports ${PORTS} -j DROP`]
           : []),
         ...(inward !== undefined && inward.loss > 0
-          ? [
-              `${from} -p tcp --dport ${PEER_PORT} ${lose(inward.loss)} -j ${inboundDropChain(other)}`,
-            ]
+          ? [`${from} -p tcp --dport ${PEER_PORT} ${lose(inward.loss)} -j ${requestChain(other)}`]
           : []),
         ...(outward !== undefined && outward.loss > 0
-          ? [
-              `${from} -p tcp --sport ${PEER_PORT} ${lose(outward.loss)} -j ${responseDropChain(other)}`,
-            ]
+          ? [`${from} -p tcp --sport ${PEER_PORT} ${lose(outward.loss)} -j ${replyChain(other)}`]
           : []),
       ];
     });
@@ -101,18 +94,18 @@ export function wireRules(
  * @param end - the end of the link whose pod produced the output
  */
 export function lostPackets(saved: string, { from, to }: Link, end: 'to' | 'from'): number {
-  const chain = end === 'to' ? inboundDropChain(from) : responseDropChain(to);
+  const chain = end === 'to' ? requestChain(from) : replyChain(to);
   const match = new RegExp(`^\\[(\\d+):\\d+\\] -A ${chain} -j DROP$`, 'm').exec(saved);
   return Number(match?.[1] ?? 0);
 }
 
 /** The chain that counts drops on connections that `other` opened to this node. */
-function inboundDropChain(other: NodeId): string {
+function requestChain(other: NodeId): string {
   return `GONG-${other}-DIALS`;
 }
 
 /** The chain that counts drops on connections that this node opened to `other`. */
-function responseDropChain(other: NodeId): string {
+function replyChain(other: NodeId): string {
   return `GONG-${other}-ANSWERS`;
 }
 

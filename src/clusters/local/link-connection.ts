@@ -17,9 +17,9 @@ export class LinkConnection {
   readonly #gate: LinkGate;
   readonly #target: LinkTarget;
   readonly #onGone: () => void;
-  readonly #downstream: Socket;
+  readonly #client: Socket;
   readonly #requestPipe: Pipe;
-  #upstream: Socket | undefined;
+  #server: Socket | undefined;
   #responsePipe: Pipe | undefined;
   /** True once a side was reset or unreachable, or a reset was requested. */
   #isBroken = false;
@@ -32,7 +32,7 @@ export class LinkConnection {
    * @param onGone - called once, after both sockets have closed
    */
   constructor(down: Socket, options: { gate: LinkGate; target: LinkTarget; onGone: () => void }) {
-    this.#downstream = down;
+    this.#client = down;
     this.#gate = options.gate;
     this.#target = options.target;
     this.#onGone = options.onGone;
@@ -52,12 +52,12 @@ export class LinkConnection {
   release(): void {
     if (this.#isBroken) {
       this.#end();
-    } else if (this.#upstream !== undefined) {
+    } else if (this.#server !== undefined) {
       this.#requestPipe.pump();
       this.#responsePipe?.pump();
     } else if (this.#requestPipe.sourceHasEnded && this.#requestPipe.isEmpty) {
       // The client connected and closed during the cut without sending data.
-      this.#downstream.end();
+      this.#client.end();
     } else {
       this.#dial();
     }
@@ -86,8 +86,8 @@ export class LinkConnection {
   /** Resets both sides, even if the link is cut. */
   destroy(): void {
     this.#stopTimers();
-    this.#downstream.resetAndDestroy();
-    this.#upstream?.resetAndDestroy();
+    this.#client.resetAndDestroy();
+    this.#server?.resetAndDestroy();
   }
 
   /** Propagates a broken connection to both sides. */
@@ -99,9 +99,9 @@ export class LinkConnection {
 
   #dial(): void {
     const up = connect({ ...this.#target, allowHalfOpen: true, noDelay: true });
-    this.#upstream = up;
+    this.#server = up;
     this.#responsePipe = new Pipe(up, this.#gate, this.#gate.back);
-    this.#responsePipe.attach(this.#downstream);
+    this.#responsePipe.attach(this.#client);
     this.#watch(up);
     // Attach only now: a connecting socket would buffer bytes that a cut could not hold back.
     up.once('connect', () => {
@@ -115,10 +115,7 @@ export class LinkConnection {
     socket.on('close', (hadError) => {
       // The pipes have already forwarded a clean close, after the last byte.
       if (hadError || !this.#hasEndedBothWays(socket)) this.#handleBreak();
-      if (
-        this.#downstream.destroyed &&
-        (this.#upstream === undefined || this.#upstream.destroyed)
-      ) {
+      if (this.#client.destroyed && (this.#server === undefined || this.#server.destroyed)) {
         this.#stopTimers();
         this.#onGone();
       }
@@ -156,7 +153,7 @@ export class LinkConnection {
 
   #hasEndedBothWays(socket: Socket): boolean {
     if (this.#responsePipe === undefined) return this.#requestPipe.sourceHasEnded;
-    return socket === this.#downstream
+    return socket === this.#client
       ? this.#requestPipe.sourceHasEnded && this.#responsePipe.sinkWasEnded
       : this.#responsePipe.sourceHasEnded && this.#requestPipe.sinkWasEnded;
   }

@@ -61,12 +61,12 @@ export class LocalCluster implements Cluster {
     this.files = options.files;
     if (options.versions !== undefined) this.versions = options.versions;
     this.processes = {
-      pid: (node) => supervisor.pidOf(this.#validateNode(node)),
+      pid: (node) => supervisor.pidOf(this.#checkNode(node)),
       kill: (node) => this.#queue.run(node, () => this.#signal('kill', node)),
       stop: (node, graceNs) => {
         const request = { type: 'end', graceMs: graceNs / MILLISECOND } as const;
         return this.#queue.run(node, () =>
-          supervisor.request({ ...request, node: this.#validateNode(node) }),
+          supervisor.request({ ...request, node: this.#checkNode(node) }),
         );
       },
       start: (node) => this.#queue.run(node, () => this.#start(node)),
@@ -74,17 +74,16 @@ export class LocalCluster implements Cluster {
       resume: (node) => this.#queue.run(node, () => this.#signal('resume', node)),
     };
     this.links = {
-      cut: (links) => this.#injectLinkFault(links, { type: 'cut' }),
-      slow: (links, delay) => this.#injectLinkFault(links, { type: 'slow', delay }),
-      reset: (links) => supervisor.request({ type: 'reset', links: this.#validateLinks(links) }),
-      resetEvery: (links, everyNs) =>
-        this.#injectLinkFault(links, { type: 'reset-every', everyNs }),
+      cut: (links) => this.#inject(links, { type: 'cut' }),
+      slow: (links, delay) => this.#inject(links, { type: 'slow', delay }),
+      reset: (links) => supervisor.request({ type: 'reset', links: this.#checkLinks(links) }),
+      resetEvery: (links, everyNs) => this.#inject(links, { type: 'reset-every', everyNs }),
       throttle: (links, bytesPerSecond) =>
-        this.#injectLinkFault(links, { type: 'throttle', bytesPerSecond }),
+        this.#inject(links, { type: 'throttle', bytesPerSecond }),
       healAll: async () => {
         await supervisor.request({ type: 'heal-all' });
       },
-      traffic: (link) => supervisor.request({ type: 'traffic', link: this.#validateLink(link) }),
+      traffic: (link) => supervisor.request({ type: 'traffic', link: this.#checkLink(link) }),
     };
   }
 
@@ -174,13 +173,13 @@ export class LocalCluster implements Cluster {
   }
 
   async #signal(type: 'kill' | 'pause' | 'resume', node: NodeId): Promise<void> {
-    await this.#supervisor.request({ type, node: this.#validateNode(node) });
+    await this.#supervisor.request({ type, node: this.#checkNode(node) });
   }
 
   /** Injects a link fault, which stays active until the result is disposed. */
-  async #injectLinkFault(links: readonly Link[], what: LinkFault): Promise<AsyncDisposable> {
+  async #inject(links: readonly Link[], what: LinkFault): Promise<AsyncDisposable> {
     const fault = this.#nextFault++;
-    await this.#supervisor.request({ ...what, fault, links: this.#validateLinks(links) });
+    await this.#supervisor.request({ ...what, fault, links: this.#checkLinks(links) });
     let healing: Promise<null> | undefined;
     return {
       [Symbol.asyncDispose]: async () => {
@@ -197,17 +196,17 @@ export class LocalCluster implements Cluster {
     return defined(ports, `unknown node ${node}`);
   }
 
-  #validateNode(node: NodeId): NodeId {
+  #checkNode(node: NodeId): NodeId {
     return this.#portsOf(node).node;
   }
 
-  #validateLinks(links: readonly Link[]): readonly Link[] {
-    return links.map((link) => this.#validateLink(link));
+  #checkLinks(links: readonly Link[]): readonly Link[] {
+    return links.map((link) => this.#checkLink(link));
   }
 
-  #validateLink({ from, to }: Link): Link {
+  #checkLink({ from, to }: Link): Link {
     assert(from !== to, `a node has no link to itself: ${from}`);
-    return { from: this.#validateNode(from), to: this.#validateNode(to) };
+    return { from: this.#checkNode(from), to: this.#checkNode(to) };
   }
 }
 

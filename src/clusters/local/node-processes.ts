@@ -33,9 +33,9 @@ interface NodeProcess {
 /** Time limit for a signal to take effect. A process in fsync dies only after the disk finishes. */
 const KILL_LIMIT_MS = 25_000;
 /** Orphans of a node can remain as zombies. After this time, a slower check ignores zombies. */
-const ZOMBIE_CHECK_AFTER_MS = 500;
+const ZOMBIE_CHECK_MS = 500;
 /** The polling interval for process states, for which the kernel offers no event. */
-const POLL_INTERVAL_MS = 2;
+const POLL_MS = 2;
 
 /** Manages the node processes, which are children of the supervisor. */
 export class NodeProcesses {
@@ -174,7 +174,7 @@ export class NodeProcesses {
         const what = `${node} did not ${wanted ? 'pause' : 'resume'}`;
         throw new TimeLimitError(`${what} within ${KILL_LIMIT_MS / 1000} s`);
       }
-      await sleep(POLL_INTERVAL_MS);
+      await sleep(POLL_MS);
     }
   }
 
@@ -241,12 +241,11 @@ async function waitForGroupExit(running: NodeProcess): Promise<void> {
     running.detached?.some(isAlive) === true &&
     performance.now() - startedMs < KILL_LIMIT_MS
   ) {
-    await sleep(POLL_INTERVAL_MS);
+    await sleep(POLL_MS);
   }
   while (signalGroup(running, 0)) {
     const waitedMs = performance.now() - startedMs;
-    if (waitedMs > KILL_LIMIT_MS || (waitedMs > ZOMBIE_CHECK_AFTER_MS && !isGroupRunning(pid)))
-      return;
-    await sleep(waitedMs > ZOMBIE_CHECK_AFTER_MS ? 10 * POLL_INTERVAL_MS : POLL_INTERVAL_MS);
+    if (waitedMs > KILL_LIMIT_MS || (waitedMs > ZOMBIE_CHECK_MS && !isGroupRunning(pid))) return;
+    await sleep(waitedMs > ZOMBIE_CHECK_MS ? 10 * POLL_MS : POLL_MS);
   }
 }

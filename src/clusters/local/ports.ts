@@ -122,7 +122,7 @@ export async function claimPorts(
 
 /** @throws UserError (`infrastructure`, GONG-E031) for the first port that is in use */
 export async function requireFree(layout: PortLayout): Promise<void> {
-  for (const { port } of listPortRoles(layout)) {
+  for (const { port } of listRoles(layout)) {
     const error = await bindError(port);
     if (error !== undefined) throw await portInUse(port, layout, error);
   }
@@ -134,7 +134,7 @@ export async function portInUse(
   layout: PortLayout,
   cause: Error,
 ): Promise<UserError> {
-  const role = listPortRoles(layout).find((entry) => entry.port === port)?.role ?? 'the cluster';
+  const role = listRoles(layout).find((entry) => entry.port === port)?.role ?? 'the cluster';
   const owner = await describeHolder(port);
   return new UserError({
     kind: 'infrastructure',
@@ -146,7 +146,7 @@ export async function portInUse(
   });
 }
 
-function listPortRoles(
+function listRoles(
   layout: PortLayout,
 ): readonly { readonly port: number; readonly role: string }[] {
   return [

@@ -86,10 +86,7 @@ function toFailure(error: unknown): Failure {
 }
 
 /** Kills all nodes and exits. Directories are removed only if the harness has died. */
-async function killNodesAndExit(options: {
-  harnessIsGone: boolean;
-  exitCode: number;
-}): Promise<void> {
+async function shutDown(options: { harnessIsGone: boolean; exitCode: number }): Promise<void> {
   if (isEnding) return;
   isEnding = true;
   nodes.killAllNow();
@@ -103,13 +100,13 @@ async function killNodesAndExit(options: {
   }
 }
 
-process.on('disconnect', () => void killNodesAndExit({ harnessIsGone: true, exitCode: 0 }));
+process.on('disconnect', () => void shutDown({ harnessIsGone: true, exitCode: 0 }));
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-  process.on(signal, () => void killNodesAndExit({ harnessIsGone: false, exitCode: 0 }));
+  process.on(signal, () => void shutDown({ harnessIsGone: false, exitCode: 0 }));
 }
 process.on('uncaughtException', (error) => {
   process.stderr.write(`${error.stack ?? error.message}\n`);
-  void killNodesAndExit({ harnessIsGone: false, exitCode: 70 });
+  void shutDown({ harnessIsGone: false, exitCode: 70 });
 });
 process.on('message', (message) => {
   // The harness is the same version of Gong, so its messages need no validation.
@@ -119,5 +116,5 @@ if (process.connected) {
   send({ type: 'ready' });
 } else {
   // The harness died while this module was loading, before the `disconnect` handler existed.
-  void killNodesAndExit({ harnessIsGone: true, exitCode: 0 });
+  void shutDown({ harnessIsGone: true, exitCode: 0 });
 }

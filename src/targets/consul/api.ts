@@ -49,7 +49,7 @@ export class Api {
     if (reply.type !== 'answer') return reply;
     if (reply.status === 404) return { value: null, modifyIndex: 0 };
     return (
-      parseKeyEntry(reply.body) ?? { type: 'unknown', error: 'the response contains no key entry' }
+      parseEntry(reply.body) ?? { type: 'unknown', error: 'the response contains no key entry' }
     );
   }
 
@@ -96,7 +96,7 @@ export function unexpected(body: string): { readonly type: 'unknown'; readonly e
   return { type: 'unknown', error: `unexpected response: ${body.slice(0, 200)}` };
 }
 
-function parseKeyEntry(body: string): KeyEntry | undefined {
+function parseEntry(body: string): KeyEntry | undefined {
   const entries = tryParseJson(body) as readonly Readonly<Record<string, unknown>>[] | undefined;
   const { Value, ModifyIndex: modifyIndex, Session: session, LockIndex } = entries?.[0] ?? {};
   if (typeof modifyIndex !== 'number') return undefined;

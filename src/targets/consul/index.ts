@@ -8,7 +8,7 @@ import { SESSION_SECONDS_MIN } from './locks.ts';
 import { Prober } from './probe.ts';
 import { consulSettings } from './settings.ts';
 
-const WRAPPER_PATH = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
+const WRAPPER = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
 
 /** Creates the target for Consul's key-value store, which uses the HTTP API. */
 export function makeConsulTarget(): Target & LaunchableTarget {
@@ -28,11 +28,7 @@ export function makeConsulTarget(): Target & LaunchableTarget {
       sessionSecondsMin = SESSION_SECONDS_MIN.launched;
       const program = requireProgram('consul', request.version);
       hasGrpcTls ??= hasGrpcTlsPort(program);
-      return consulNode(request, {
-        program,
-        hasGrpcTls,
-        wrapper: [process.execPath, WRAPPER_PATH],
-      });
+      return consulNode(request, { program, hasGrpcTls, wrapper: [process.execPath, WRAPPER] });
     },
     container: {
       image: 'consul',

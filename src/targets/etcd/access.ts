@@ -40,7 +40,7 @@ export function headersOf({ tokens }: Access, url: string): Readonly<Record<stri
 function readUser({ user: name, passwordFile }: EtcdTunables): User | undefined {
   if (name === '') {
     if (passwordFile === '') return undefined;
-    throw credentialsError(
+    throw accessError(
       'etcd.passwordFile requires etcd.user',
       'a password needs a user name',
       CREDENTIALS_FIX,
@@ -49,13 +49,13 @@ function readUser({ user: name, passwordFile }: EtcdTunables): User | undefined 
   const password =
     passwordFile === ''
       ? (process.env[PASSWORD_VARIABLE] ?? '')
-      : readSettingFile('etcd.passwordFile', passwordFile)
+      : readFile('etcd.passwordFile', passwordFile)
           .toString()
           .replace(/\r?\n$/, '');
   if (password !== '') return { name, password };
   const where =
     passwordFile === '' ? `${PASSWORD_VARIABLE} is not set` : `${passwordFile} is empty`;
-  throw credentialsError(`no password was given for etcd.user=${name}`, where, CREDENTIALS_FIX);
+  throw accessError(`no password was given for etcd.user=${name}`, where, CREDENTIALS_FIX);
 }
 
 const CREDENTIALS_FIX =
@@ -68,22 +68,16 @@ function readTls({ cert, key, cacert }: EtcdTunables): tls.SecureContext | undef
     'pass PEM files: --set etcd.cert=FILE --set etcd.key=FILE for the client, and --set ' +
     'etcd.cacert=FILE for the CA of the nodes';
   if ((cert === '') !== (key === '')) {
-    throw credentialsError(
-      'etcd.cert and etcd.key must be set together',
-      'one of them is missing',
-      fix,
-    );
+    throw accessError('etcd.cert and etcd.key must be set together', 'one of them is missing', fix);
   }
   const own =
-    cert === ''
-      ? {}
-      : { cert: readSettingFile('etcd.cert', cert), key: readSettingFile('etcd.key', key) };
-  const trusted = cacert === '' ? {} : { ca: readSettingFile('etcd.cacert', cacert) };
+    cert === '' ? {} : { cert: readFile('etcd.cert', cert), key: readFile('etcd.key', key) };
+  const trusted = cacert === '' ? {} : { ca: readFile('etcd.cacert', cacert) };
   try {
     return tls.createSecureContext({ ...own, ...trusted });
   } catch (cause) {
     const why = errorMessage(cause);
-    throw credentialsError(
+    throw accessError(
       'etcd.cert, etcd.key and etcd.cacert are not a valid TLS configuration',
       why,
       fix,
@@ -91,11 +85,11 @@ function readTls({ cert, key, cacert }: EtcdTunables): tls.SecureContext | undef
   }
 }
 
-function readSettingFile(setting: string, file: string): Buffer {
+function readFile(setting: string, file: string): Buffer {
   try {
     return readFileSync(file);
   } catch (cause) {
-    throw credentialsError(
+    throw accessError(
       `cannot read ${setting}=${file}`,
       errorMessage(cause),
       'pass the path of a readable file',
@@ -103,7 +97,7 @@ function readSettingFile(setting: string, file: string): Buffer {
   }
 }
 
-function credentialsError(what: string, why: string, fix: string): UserError {
+function accessError(what: string, why: string, fix: string): UserError {
   return new UserError({ kind: 'usage', code: 'GONG-E229', what, why, fix });
 }
 
@@ -117,7 +111,7 @@ export function whyShutOut(
   if (found === undefined) return undefined;
   const client = user === undefined ? 'an anonymous client' : `etcd.user=${user.name}`;
   const what = `${url} denied access to ${tls === undefined ? client : `${client} with this TLS configuration`}`;
-  return credentialsError(what, `${found.why}: ${error.trim()}`, found.fix);
+  return accessError(what, `${found.why}: ${error.trim()}`, found.fix);
 }
 
 /** Patterns for the error messages of etcd, Go's TLS library and Node's TLS library. */
@@ -126,11 +120,7 @@ const ACCESS_ERRORS: readonly {
   readonly why: string;
   readonly fix: string;
 }[] = [
-  {
-    pattern: /user name is empty/,
-    why: 'the cluster requires a user and password',
-    fix: CREDENTIALS_FIX,
-  },
+  { pattern: /user name is empty/, why: 'the cluster requires a user', fix: CREDENTIALS_FIX },
   {
     pattern: /authentication failed|user name not found/,
     why: 'the user name or password is wrong',

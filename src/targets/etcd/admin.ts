@@ -79,7 +79,7 @@ async function listMembers(
     const [peerUrl = '']: readonly unknown[] = Array.isArray(peerURLs) ? peerURLs : [];
     const hasStarted = typeof name === 'string' && name !== '';
     const known = hasStarted ? name : (nodes.nameAt(peerUrl) ?? '');
-    return { id: String(ID), name: known, peerUrl: String(peerUrl), hasBegun: hasStarted };
+    return { id: String(ID), name: known, peerUrl: String(peerUrl), hasStarted };
   });
 }
 

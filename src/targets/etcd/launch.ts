@@ -32,7 +32,7 @@ export function etcdNode(request: LaunchRequest, { nodes, wrapper }: EtcdNodePar
   const own = { id: node, host, port: peerPort };
   const urls = new Map([own, ...peers].map((peer) => [peer.id, urlOf(peer)]));
   nodes.launched(node, urlOf(own));
-  const flags = formatFlags({
+  const flags = toFlags({
     name: node,
     'data-dir': dataDir,
     'listen-client-urls': `http://${host}:${clientPort}`,
@@ -51,7 +51,7 @@ export function etcdNode(request: LaunchRequest, { nodes, wrapper }: EtcdNodePar
   const env = common === undefined ? {} : proxyEnvironment(common.proxy);
   const founders = initial.map((name) => `${name}=${urls.get(name)}`).join(',');
   if (initial.length === urls.size) {
-    const founding = formatFlags({ 'initial-cluster': founders, 'initial-cluster-state': 'new' });
+    const founding = toFlags({ 'initial-cluster': founders, 'initial-cluster-state': 'new' });
     return { command: 'etcd', args: [...flags, ...founding], env };
   }
   const launch: KeptNode = {
@@ -81,9 +81,7 @@ function rejectCredentialSettings(settings: LaunchRequest['settings']): void {
   });
 }
 
-function formatFlags(
-  flags: Readonly<Record<string, string | number | boolean>>,
-): readonly string[] {
+function toFlags(flags: Readonly<Record<string, string | number | boolean>>): readonly string[] {
   return Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
 }
 

@@ -102,25 +102,22 @@ function commandRequest(
 ): GatewayRequest | undefined {
   switch (command.type) {
     case 'put':
-      return unconditionalRequest('/v3/kv/put', put(command.key, command.value));
+      return plainRequest('/v3/kv/put', put(command.key, command.value));
     case 'delete':
-      return unconditionalRequest('/v3/kv/deleterange', { key: toBase64(command.key) });
+      return plainRequest('/v3/kv/deleterange', { key: toBase64(command.key) });
     case 'cas': {
       const { key, from, to } = command;
       const change = to === null ? deletion(key) : { request_put: put(key, to) };
-      return conditionalRequest([compareValue(key, from)], [change]);
+      return txnRequest([compareValue(key, from)], [change]);
     }
     case 'incr':
       return model === 'counter' ? increment(command.key, command.by) : undefined;
     case 'set-add':
       // Adding the same element again is idempotent.
-      return unconditionalRequest(
-        '/v3/kv/put',
-        put(`${command.key}/${command.element}`, command.element),
-      );
+      return plainRequest('/v3/kv/put', put(`${command.key}/${command.element}`, command.element));
     case 'append':
       // Each element gets a unique key, and its revision determines its position.
-      return unconditionalRequest(
+      return plainRequest(
         '/v3/kv/put',
         put(`${command.key}/${crypto.randomUUID()}`, command.value),
       );
@@ -131,7 +128,7 @@ function commandRequest(
       }
       const requests = success.map((operation) => toTxnOperation(operation, isSerializable));
       return {
-        ...conditionalRequest(
+        ...txnRequest(
           compares.map(({ key, value }) => compareValue(key, value)),
           requests,
         ),
@@ -154,13 +151,10 @@ function commandRequest(
       };
     case 'renew': {
       const { key, token, ttlMs } = command;
-      return putLockRequest(key, { is: compareCreateRevision(key, token), ttlMs });
+      return putLockRequest(key, { is: isCreatedAt(key, token), ttlMs });
     }
     case 'release':
-      return conditionalRequest(
-        [compareCreateRevision(command.key, command.token)],
-        [deletion(command.key)],
-      );
+      return txnRequest([isCreatedAt(command.key, command.token)], [deletion(command.key)]);
     // etcd cannot find and delete the first key of a range in one request, and has no sessions.
     case 'dequeue':
     case 'enqueue':
@@ -174,15 +168,12 @@ function commandRequest(
   }
 }
 
-function unconditionalRequest(path: string, body: object): GatewayRequest {
+function plainRequest(path: string, body: object): GatewayRequest {
   return { path, body: () => body, parseResponse: () => ({ value: null, applied: true }) };
 }
 
 /** Proto3 omits false values, so `succeeded` is absent when the comparison fails. */
-function conditionalRequest(
-  compare: readonly object[],
-  success: readonly object[],
-): GatewayRequest {
+function txnRequest(compare: readonly object[], success: readonly object[]): GatewayRequest {
   return {
     path: '/v3/kv/txn',
     body: () => ({ compare, success }),
@@ -209,7 +200,7 @@ function compareAbsent(key: string): object {
   return { key: toBase64(key), target: 'VERSION', result: 'EQUAL', version: '0' };
 }
 
-function compareCreateRevision(key: string, revision: number): object {
+function isCreatedAt(key: string, revision: number): object {
   const create_revision = String(revision);
   return { key: toBase64(key), target: 'CREATE', result: 'EQUAL', create_revision };
 }
@@ -233,7 +224,7 @@ function putLockRequest(
 ): GatewayRequest {
   const neverExpires = ttlMs >= EXPIRY_MS_MAX;
   return {
-    ...conditionalRequest([], []),
+    ...txnRequest([], []),
     // Lease TTLs are whole seconds, and etcd may extend them.
     ...(neverExpires ? {} : { leaseSeconds: Math.ceil(ttlMs / 1000) }),
     body: (lease) => ({ compare: [is], success: [{ request_put: put(key, 'held', lease) }] }),

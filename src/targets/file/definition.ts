@@ -7,7 +7,7 @@ import type { UserError } from '../../lib/user-error.ts';
 const SEE_DOCS = 'see docs/own-store.md';
 
 /** Returns the error for a target member that is missing or has the wrong type. */
-function invalidMemberError(file: string, member: string, why: string): UserError {
+function badMember(file: string, member: string, why: string): UserError {
   return usageError({
     code: 'GONG-E143',
     what: `${file}: target.${member} ${why}`,
@@ -17,7 +17,7 @@ function invalidMemberError(file: string, member: string, why: string): UserErro
 }
 
 /** Returns the error for an unknown target member, which would otherwise be ignored silently. */
-function unknownMemberError(file: string, member: string, known: readonly string[]): UserError {
+function unknownMember(file: string, member: string, known: readonly string[]): UserError {
   return usageError({
     code: 'GONG-E143',
     what: `${file}: target.${member} is not a known member`,
@@ -80,22 +80,20 @@ export function asDefinition(file: string, exported: unknown): TargetDefinition 
   for (const [member, kind, isOptional] of MEMBERS) {
     const value: unknown = Reflect.get(exported, member);
     if (value === undefined && isOptional) continue;
-    if (value === undefined)
-      throw invalidMemberError(file, member, `is missing (expected type: ${kind})`);
+    if (value === undefined) throw badMember(file, member, `is missing (expected type: ${kind})`);
     if (!isOfKind(value, kind))
-      throw invalidMemberError(file, member, `has the wrong type (expected: ${kind})`);
+      throw badMember(file, member, `has the wrong type (expected: ${kind})`);
   }
   const known = MEMBERS.map(([member]): string => member);
   const unknown = Object.keys(exported).filter((name) => !known.includes(name));
   if (unknown[0] !== undefined && isLiteral(exported)) {
-    throw unknownMemberError(file, unknown[0], known);
+    throw unknownMember(file, unknown[0], known);
   }
   const definition = exported as TargetDefinition;
   const unknownName = Object.keys(definition.admin ?? {}).find(
     (name) => !ADMIN_MEMBERS.includes(name),
   );
-  if (unknownName !== undefined)
-    throw unknownMemberError(file, `admin.${unknownName}`, ADMIN_MEMBERS);
+  if (unknownName !== undefined) throw unknownMember(file, `admin.${unknownName}`, ADMIN_MEMBERS);
   if (definition.roles !== undefined) checkRoles(file, definition.roles);
   return definition;
 }
@@ -109,33 +107,33 @@ const ROLE_MEMBERS: readonly string[] = [
 function checkRoles(file: string, list: readonly unknown[]): void {
   const roles = list.map((role, i) => asRole(file, `roles[${i}]`, role));
   if (new Set(roles.map(({ name }) => name)).size < roles.length) {
-    throw invalidMemberError(file, 'roles', 'contains a duplicate name');
+    throw badMember(file, 'roles', 'contains a duplicate name');
   }
   if (roles.filter(({ nodes }) => nodes === undefined).length !== 1) {
-    throw invalidMemberError(
+    throw badMember(
       file,
       'roles',
       'must have exactly one role without a nodes count, which gets the remaining nodes',
     );
   }
   if (roles.every(({ servesClients }) => servesClients === false)) {
-    throw invalidMemberError(file, 'roles', 'has no role that serves clients');
+    throw badMember(file, 'roles', 'has no role that serves clients');
   }
 }
 
 function asRole(file: string, member: string, role: unknown): Record<string, unknown> {
   if (!isRecord(role) || !isOfKind(role['name'], 'string')) {
-    throw invalidMemberError(file, member, 'must be an object with a name');
+    throw badMember(file, member, 'must be an object with a name');
   }
   const unknownName = Object.keys(role).find((name) => !ROLE_MEMBERS.includes(name));
   if (unknownName !== undefined)
-    throw unknownMemberError(file, `${member}.${unknownName}`, ROLE_MEMBERS);
+    throw unknownMember(file, `${member}.${unknownName}`, ROLE_MEMBERS);
   const { nodes = 1, servesClients = true } = role;
   if (!Number.isInteger(nodes) || Number(nodes) < 1) {
-    throw invalidMemberError(file, `${member}.nodes`, 'must be a positive integer');
+    throw badMember(file, `${member}.nodes`, 'must be a positive integer');
   }
   if (typeof servesClients === 'boolean') return role;
-  throw invalidMemberError(file, `${member}.servesClients`, 'must be a boolean');
+  throw badMember(file, `${member}.servesClients`, 'must be a boolean');
 }
 
 function isLiteral(value: object): boolean {

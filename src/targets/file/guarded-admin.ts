@@ -18,17 +18,15 @@ export function guardedAdmin(admin: TargetAdmin, code: UserCode): TargetAdmin {
     members: (url, timeoutNs) =>
       within(timeoutNs, () => admin.members?.(url, timeoutNs)).then(toMembers, () => undefined),
     changeMembers: (url, voters, timeoutNs) =>
-      toAdminOutcome(() =>
-        within(timeoutNs, () => admin.changeMembers?.(url, [...voters], timeoutNs)),
-      ),
+      toOutcome(() => within(timeoutNs, () => admin.changeMembers?.(url, [...voters], timeoutNs))),
     transferLeadership: (url, to, timeoutNs) =>
-      toAdminOutcome(() => within(timeoutNs, () => admin.transferLeadership?.(url, to, timeoutNs))),
+      toOutcome(() => within(timeoutNs, () => admin.transferLeadership?.(url, to, timeoutNs))),
   };
   const entries = Object.entries(guarded);
   return Object.fromEntries(entries.filter(([name]) => Reflect.get(admin, name) !== undefined));
 }
 
-async function toAdminOutcome(request: () => Promise<unknown>): Promise<AdminOutcome> {
+async function toOutcome(request: () => Promise<unknown>): Promise<AdminOutcome> {
   let returned: unknown;
   try {
     returned = await request();

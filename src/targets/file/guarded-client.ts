@@ -98,7 +98,7 @@ export class GuardedClient implements Client {
     try {
       opening = this.#code.run(this.#connect);
     } catch (error) {
-      throw this.#invalidConnectError(`threw: ${errorText(error)}`, error);
+      throw this.#connectError(`threw: ${errorText(error)}`, error);
     }
     let client: unknown;
     try {
@@ -108,8 +108,7 @@ export class GuardedClient implements Client {
       if (error instanceof Overdue) closeLater(this.#code, opening);
       return { type: 'fail', error: `connection failed: ${errorText(error)}` };
     }
-    if (!isClient(client))
-      throw this.#invalidConnectError('returned a value without an invoke function');
+    if (!isClient(client)) throw this.#connectError('returned a value without an invoke function');
     this.#client = client;
     return undefined;
   }
@@ -131,7 +130,7 @@ export class GuardedClient implements Client {
         : { type, value, applied: false, ...served };
     }
     const problem = hasKeysInParts(invocation)
-      ? findTransactionProblem(this.#model, invocation.value, response['value'])
+      ? findTxnProblem(this.#model, invocation.value, response['value'])
       : undefined;
     if (problem !== undefined) throw bad(problem);
     const { applied } = response;
@@ -161,7 +160,7 @@ export class GuardedClient implements Client {
     return value;
   }
 
-  #invalidConnectError(why: string, cause?: unknown): UserError {
+  #connectError(why: string, cause?: unknown): UserError {
     return new UserError({
       kind: 'usage',
       code: 'GONG-E144',
@@ -227,11 +226,7 @@ function closeLater(code: UserCode, opening: unknown): void {
  *
  * @returns the problem, as the end of an error message, or undefined if the result is valid
  */
-function findTransactionProblem(
-  model: string,
-  invoked: Json,
-  returned: unknown,
-): string | undefined {
+function findTxnProblem(model: string, invoked: Json, returned: unknown): string | undefined {
   if (!Array.isArray(invoked)) return undefined;
   if (!Array.isArray(returned) || returned.length !== invoked.length) {
     return 'must contain all micro-operations of the transaction, with the reads filled in';
@@ -240,12 +235,8 @@ function findTransactionProblem(
     invoked as readonly (readonly Json[])[]
   ).entries()) {
     const microOp: readonly unknown[] = Array.isArray(returned[i]) ? returned[i] : [];
-    const [returnedOperation, returnedKey, value] = microOp;
-    if (
-      returnedOperation !== operation ||
-      returnedKey !== key ||
-      (operation !== 'r' && value !== written)
-    ) {
+    const [actualType, actualKey, value] = microOp;
+    if (actualType !== operation || actualKey !== key || (operation !== 'r' && value !== written)) {
       return `changes micro-operation ${i + 1}; only reads may be filled in`;
     }
     if (operation !== 'r') continue;

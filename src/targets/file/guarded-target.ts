@@ -68,7 +68,7 @@ export function guardedTarget(
       fatalPatterns: [...(definition.fatalPatterns ?? [])],
     }),
     ...(definition.electionTimeoutNsMax !== undefined && {
-      electionTimeoutNsMax: (settings: Settings) => callElectionTimeout(definition, code, settings),
+      electionTimeoutNsMax: (settings: Settings) => readTimeout(definition, code, settings),
     }),
     probe: (url, timeoutNs) =>
       probe({ definition, code, hasLeader, role: roleByUrl.get(url) }, url, timeoutNs),
@@ -79,15 +79,15 @@ export function guardedTarget(
 }
 
 /** Calls a synchronous function of the target file. @throws UserError (`usage`, GONG-E144) */
-function callUserFunction<T>(code: UserCode, member: string, act: () => T): T {
+function callTarget<T>(code: UserCode, member: string, act: () => T): T {
   try {
     return code.run(act);
   } catch (error) {
-    throw invalidFunctionError(code, `${member} threw: ${errorText(error)}`, error);
+    throw targetError(code, `${member} threw: ${errorText(error)}`, error);
   }
 }
 
-function invalidFunctionError(code: UserCode, what: string, cause?: unknown): UserError {
+function targetError(code: UserCode, what: string, cause?: unknown): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E144',
@@ -103,16 +103,15 @@ function callPromises(
   code: UserCode,
   context: PromiseContext,
 ): ConsistencyPromise {
-  const promise = asPromise(callUserFunction(code, 'promises', () => definition.promises(context)));
+  const promise = asPromise(callTarget(code, 'promises', () => definition.promises(context)));
   if (promise === undefined) {
-    throw invalidFunctionError(
+    throw targetError(
       code,
       "promises returned neither { consistency: 'linearizable' } nor { consistency: 'weaker', note }",
     );
   }
   const problem = findWeaknessProblem(promise);
-  if (problem !== undefined)
-    throw invalidFunctionError(code, `in the result of promises, ${problem}`);
+  if (problem !== undefined) throw targetError(code, `in the result of promises, ${problem}`);
   return promise;
 }
 
@@ -147,41 +146,32 @@ function resolveSettings(
     });
   }
   if (isTexts(resolved)) return resolved;
-  throw invalidFunctionError(code, 'resolveSettings must return an object of strings');
+  throw targetError(code, 'resolveSettings must return an object of strings');
 }
 
 function launch(definition: TargetDefinition, code: UserCode, request: LaunchRequest): LaunchSpec {
-  const spec: unknown = callUserFunction(code, 'launch', () => definition.launch?.(request));
-  if (!isRecord(spec))
-    throw invalidFunctionError(code, 'launch must return an object with a command');
+  const spec: unknown = callTarget(code, 'launch', () => definition.launch?.(request));
+  if (!isRecord(spec)) throw targetError(code, 'launch must return an object with a command');
   const { command, args = [], env = {}, cwd } = spec;
   if (typeof command !== 'string' || command === '') {
-    throw invalidFunctionError(code, 'launch returned no command');
+    throw targetError(code, 'launch returned no command');
   }
   if (!Array.isArray(args) || !args.every((one) => typeof one === 'string')) {
-    throw invalidFunctionError(code, 'launch must return args as an array of strings');
+    throw targetError(code, 'launch must return args as an array of strings');
   }
-  if (!isTexts(env))
-    throw invalidFunctionError(code, 'launch must return env as an object of strings');
+  if (!isTexts(env)) throw targetError(code, 'launch must return env as an object of strings');
   if (cwd !== undefined && typeof cwd !== 'string') {
-    throw invalidFunctionError(code, 'launch must return cwd as a string');
+    throw targetError(code, 'launch must return cwd as a string');
   }
   return { command, args, env, ...(cwd === undefined ? {} : { cwd }) };
 }
 
-function callElectionTimeout(
-  definition: TargetDefinition,
-  code: UserCode,
-  settings: Settings,
-): number {
-  const ns: unknown = callUserFunction(code, 'electionTimeoutNsMax', () =>
+function readTimeout(definition: TargetDefinition, code: UserCode, settings: Settings): number {
+  const ns: unknown = callTarget(code, 'electionTimeoutNsMax', () =>
     definition.electionTimeoutNsMax?.(settings),
   );
   if (typeof ns === 'number' && Number.isFinite(ns) && ns > 0) return ns;
-  throw invalidFunctionError(
-    code,
-    'electionTimeoutNsMax must return a positive number of nanoseconds',
-  );
+  throw targetError(code, 'electionTimeoutNsMax must return a positive number of nanoseconds');
 }
 
 /** @throws UserError (`usage`, GONG-E146) only after an uncaught error in the target file */

@@ -79,7 +79,7 @@ async function download(
     await output('apt-get', ['update', '--error-on=any', ...flags], signal);
     const names = new Set([
       ...program.packages,
-      ...(await listDependencies(program, flags, signal)),
+      ...(await dependencyNames(program, flags, signal)),
     ]);
     // `apt-get download` writes to its working directory.
     const get = ['apt-get', 'download', ...flags, ...names];
@@ -98,7 +98,7 @@ async function download(
 }
 
 /** Lists the dependencies to fetch. This includes the C library if the machine's is older. */
-async function listDependencies(
+async function dependencyNames(
   { packages, dependencies }: Program,
   flags: readonly string[],
   signal: AbortSignal | undefined,

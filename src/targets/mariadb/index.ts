@@ -32,7 +32,7 @@ export function makeMariadbTarget(): Target {
     levels: ['read-uncommitted', 'read-committed', 'repeatable-read', 'serializable'],
     choices: { snapshotIsolation: ['false', 'true'] },
     readModes: ['sync-wait', 'local'],
-    documented: documentedGuarantee,
+    documented: guarantee,
     prepare: prepareMariadbSession,
     // The packager's name follows the version: `10.11.18-MariaDB-0+deb12u1`.
     readVersion: async (query) => (await readVersion(query))?.replace(/-MariaDB.*/, ''),
@@ -105,10 +105,7 @@ async function readSettings(
   };
 }
 
-function documentedGuarantee(
-  config: Tunables,
-  { nodes, readMode, servers }: Deployment,
-): Documented {
+function guarantee(config: Tunables, { nodes, readMode, servers }: Deployment): Documented {
   const isOwnCluster = nodes > 1 && servers['syncedBinlog'] === undefined;
   // Galera nodes that Gong starts have no binary log. A commit survives as long as one node does.
   const weaknesses = isOwnCluster

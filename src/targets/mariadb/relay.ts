@@ -33,14 +33,11 @@ export interface RelayPlan {
 export async function startRelay(plan: RelayPlan): Promise<void> {
   await listen(plan.behindLinks, (socket) => forward(socket, socket));
   await listen({ host: plan.own.announced, port: plan.port }, (socket) => {
-    relayConnection(plan, socket).catch(() => socket.destroy());
+    route(plan, socket).catch(() => socket.destroy());
   });
 }
 
-async function relayConnection(
-  { own, others, port, proxy }: RelayPlan,
-  socket: Socket,
-): Promise<void> {
+async function route({ own, others, port, proxy }: RelayPlan, socket: Socket): Promise<void> {
   const caller = others.find(({ listens }) => listens === socket.remoteAddress);
   if (caller === undefined)
     throw new Error(`${socket.remoteAddress} is not the address of another node`);

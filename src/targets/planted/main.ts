@@ -14,9 +14,7 @@ const random = makeRandom(name);
 const store = new Store(rules, random, () => setTimeout(random.integer(1, 3)));
 const sessions = new WeakMap<object, Session>();
 
-async function handleRequest(
-  request: IncomingMessage,
-): Promise<readonly [status: number, body: object]> {
+async function handle(request: IncomingMessage): Promise<readonly [status: number, body: object]> {
   if (request.url !== '/txn') return [request.url === '/status' ? 200 : 404, {}];
   const session = sessions.get(request.socket) ?? { revision: 0 };
   sessions.set(request.socket, session);
@@ -30,7 +28,7 @@ async function handleRequest(
 
 // A session lasts as long as its connection, so idle connections stay open.
 createServer({ keepAliveTimeout: 0 }, (request, response) => {
-  void handleRequest(request).then(([status, body]) => {
+  void handle(request).then(([status, body]) => {
     response.statusCode = status;
     return response.end(JSON.stringify(body));
   });

@@ -18,7 +18,7 @@ export interface Session {
 }
 
 /** A transaction in progress. */
-interface RunningTransaction {
+interface TxnState {
   /** Returns the version of a key that the transaction reads. */
   readonly view: (key: string) => Version;
   /** The first version of each key that the transaction read. */
@@ -54,7 +54,7 @@ export class Store {
     using _locks = await this.#lock(success);
     const isReadOnly = success.every(({ type }) => type === 'get');
     const view = this.#viewOf(isReadOnly ? this.#rules.replica : 'none', session);
-    const attempt: RunningTransaction = {
+    const attempt: TxnState = {
       view,
       seen: new Map(),
       firstWritten: new Map(),
@@ -91,7 +91,7 @@ export class Store {
     return { [Symbol.dispose]: resolve };
   }
 
-  #viewOf(replica: Rules['replica'], session: Session): RunningTransaction['view'] {
+  #viewOf(replica: Rules['replica'], session: Session): TxnState['view'] {
     const versions = this.#versions;
     const { revision } = versions;
     switch (replica) {
@@ -117,7 +117,7 @@ export class Store {
     }
   }
 
-  #read(attempt: RunningTransaction, key: string, isForWrite = false): Value {
+  #read(attempt: TxnState, key: string, isForWrite = false): Value {
     const { writes, seesOwnWrites, remembersReads } = this.#rules;
     const own = attempt.written.get(key);
     if (own !== undefined && writes === 'at-commit' && (seesOwnWrites || isForWrite)) return own;
@@ -126,7 +126,7 @@ export class Store {
     return version.value;
   }
 
-  #write(attempt: RunningTransaction, operation: Operation): void {
+  #write(attempt: TxnState, operation: Operation): void {
     const { key } = operation;
     let value = this.#read(attempt, key, true);
     const register = { read: () => value, write: (_: string, next: Value) => (value = next) };
@@ -137,7 +137,7 @@ export class Store {
     if (this.#rules.writes === 'in-place') this.#versions.install([[key, value]]);
   }
 
-  #commit({ seen, written, firstWritten }: RunningTransaction): boolean {
+  #commit({ seen, written, firstWritten }: TxnState): boolean {
     const { aborts, validates, writes } = this.#rules;
     const overwritten = [...seen].filter(([key]) => written.has(key));
     if (aborts !== 'never' && this.#shouldMisbehave()) {

@@ -6,7 +6,7 @@ import { parseJsonObject, parseMembers } from '../responses.ts';
 /** Admin operations of the reference node, through `/cluster/members` and `/cluster/transfer`. */
 export const raftAdmin: Required<TargetAdmin> = {
   async members(url, timeoutNs) {
-    const result = await exchangeOnce(url, { method: 'GET', path: '/cluster/members' }, timeoutNs);
+    const result = await sendOnce(url, { method: 'GET', path: '/cluster/members' }, timeoutNs);
     if (result.type !== 'answer' || result.status !== 200) return undefined;
     const fields = parseJsonObject(result.body) ?? {};
     const members = parseMembers(fields);
@@ -25,7 +25,7 @@ async function postAdminRequest(
   timeoutNs: number,
 ): Promise<AdminOutcome> {
   const request = { method: 'POST', path, body: JSON.stringify(body) } as const;
-  const result = await exchangeOnce(url, request, timeoutNs);
+  const result = await sendOnce(url, request, timeoutNs);
   if (result.type === 'never-sent') return { type: 'refused', error: result.error };
   if (result.type === 'maybe-sent') return { type: 'unknown', error: result.error };
   if (result.status === 200) return { type: 'done' };
@@ -34,11 +34,7 @@ async function postAdminRequest(
   return { type: response?.['definite'] === true ? 'refused' : 'unknown', error };
 }
 
-async function exchangeOnce(
-  url: string,
-  request: HttpRequest,
-  timeoutNs: number,
-): Promise<Exchange> {
+async function sendOnce(url: string, request: HttpRequest, timeoutNs: number): Promise<Exchange> {
   await using connection = new Connection(url);
   return await connection.exchange(request, timeoutNs);
 }

@@ -23,10 +23,7 @@ const CLOCK: Clock = {
 export function connectTo(url: string, { readMode, model, inSessions }: ConnectOptions): Client {
   const connection = new Connection(url);
   const attempt: Attempt = async (call, stamp, deadlineNs) =>
-    classifyExchange(
-      call,
-      await connection.exchange(httpOf(call, { readMode, stamp }), deadlineNs),
-    );
+    toAttempted(call, await connection.exchange(httpOf(call, { readMode, stamp }), deadlineNs));
   const close = (): Promise<void> => connection[Symbol.asyncDispose]();
   if (inSessions) {
     const call = (invocation: Invocation): Call => requireCall(model, invocation);
@@ -52,7 +49,7 @@ function requireCall(model: string, invocation: Invocation): Call {
   });
 }
 
-function classifyExchange(call: Call, result: Exchange): Attempted {
+function toAttempted(call: Call, result: Exchange): Attempted {
   if (result.type === 'never-sent') return { type: 'refused', error: result.error };
   if (result.type === 'maybe-sent') return { type: 'unknown', error: result.error };
   const response = parseJsonObject(result.body);

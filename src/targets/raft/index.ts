@@ -114,12 +114,12 @@ function buildArgs(request: LaunchRequest): readonly string[] {
     '--stop-with-stdin',
     ...request.peers.map(({ id, host, port }) => `--peer=${id}=${host}:${port}`),
     ...membershipFlags(request),
-    ...settingsToPass(request).map(([name, value]) => `--set=${name}=${value}`),
+    ...nodeSettings(request).map(([name, value]) => `--set=${name}=${value}`),
   ];
 }
 
 /** An older node rejects unknown settings, so an explicit version gets only non-default ones. */
-function settingsToPass({
+function nodeSettings({
   settings,
   version,
 }: LaunchRequest): readonly (readonly [string, string])[] {

@@ -29,41 +29,41 @@ function commandRequest(command: Command): HttpRequest {
     case 'put':
       return {
         method: 'PUT',
-        path: buildPath('kv', command.key),
+        path: keyPath('kv', command.key),
         ...body({ value: command.value }),
       };
     case 'delete':
-      return { method: 'DELETE', path: buildPath('kv', command.key) };
+      return { method: 'DELETE', path: keyPath('kv', command.key) };
     case 'cas':
-      return post(buildPath('kv', command.key, 'cas'), { from: command.from, to: command.to });
+      return post(keyPath('kv', command.key, 'cas'), { from: command.from, to: command.to });
     case 'incr':
-      return post(buildPath('kv', command.key, 'incr'), { by: command.by });
+      return post(keyPath('kv', command.key, 'incr'), { by: command.by });
     case 'append':
-      return post(buildPath('kv', command.key, 'append'), { value: command.value });
+      return post(keyPath('kv', command.key, 'append'), { value: command.value });
     case 'txn': {
       const { compares, success, failure } = command;
       return post('/txn', { compares, success, failure });
     }
     case 'set-add':
-      return post(buildPath('set', command.key), { add: command.element });
+      return post(keyPath('set', command.key), { add: command.element });
     case 'set-remove':
-      return post(buildPath('set', command.key), { remove: command.element });
+      return post(keyPath('set', command.key), { remove: command.element });
     case 'enqueue':
-      return post(buildPath('queue', command.key, 'enqueue'), { value: command.element });
+      return post(keyPath('queue', command.key, 'enqueue'), { value: command.element });
     case 'dequeue':
-      return { method: 'POST', path: buildPath('queue', command.key, 'dequeue') };
+      return { method: 'POST', path: keyPath('queue', command.key, 'dequeue') };
     case 'acquire':
-      return post(buildPath('lock', command.key, 'acquire'), {
+      return post(keyPath('lock', command.key, 'acquire'), {
         owner: command.owner,
         ttlMs: command.ttlMs,
       });
     case 'renew':
-      return post(buildPath('lock', command.key, 'renew'), {
+      return post(keyPath('lock', command.key, 'renew'), {
         token: command.token,
         ttlMs: command.ttlMs,
       });
     case 'release':
-      return post(buildPath('lock', command.key, 'release'), { token: command.token });
+      return post(keyPath('lock', command.key, 'release'), { token: command.token });
     case 'open-session':
       return { method: 'POST', path: '/sessions' };
     case 'keep-session':
@@ -75,7 +75,7 @@ function commandRequest(command: Command): HttpRequest {
   }
 }
 
-function buildPath(route: string, key: string, change?: string): string {
+function keyPath(route: string, key: string, change?: string): string {
   return `/${route}/${encodeURIComponent(key)}${change === undefined ? '' : `/${change}`}`;
 }
 

@@ -26,10 +26,7 @@ export function connectTo(
         throw unsupportedOperationError(invocation, model, TARGET);
       const isCompared = call.type === 'command' && call.command.type === 'cas';
       const leftNs = countdown(deadlineNs);
-      const attempted = classifyExchange(
-        await connection.exchange(command, deadlineNs),
-        isCompared,
-      );
+      const attempted = toAttempted(await connection.exchange(command, deadlineNs), isCompared);
       if (wait > 0 && call.type === 'command' && attempted.type === 'ok' && attempted.applied) {
         const error = await waitForReplicas(connection, wait, leftNs());
         // The primary has applied the write, but a failover may lose it.
@@ -58,7 +55,7 @@ async function waitForReplicas(
 }
 
 /** @param isCompared - whether the reply is the result of a compare-and-set */
-function classifyExchange(exchange: Exchange<Reply>, isCompared: boolean): Attempted {
+function toAttempted(exchange: Exchange<Reply>, isCompared: boolean): Attempted {
   if (exchange.type === 'never-sent') return { type: 'refused', error: exchange.error };
   if (exchange.type === 'maybe-sent') return { type: 'unknown', error: exchange.error };
   const { reply } = exchange;

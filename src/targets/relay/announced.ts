@@ -104,15 +104,11 @@ export async function throughLink(
   }
 }
 
-async function exchange(
-  socket: Socket,
-  bytes: readonly number[],
-  responseBytes: number,
-): Promise<Buffer> {
+async function exchange(socket: Socket, bytes: readonly number[], length: number): Promise<Buffer> {
   socket.write(Buffer.from(bytes));
   for (;;) {
-    const response: unknown = socket.read(responseBytes);
-    if (Buffer.isBuffer(response) && response.length === responseBytes) return response;
+    const response: unknown = socket.read(length);
+    if (Buffer.isBuffer(response) && response.length === length) return response;
     if (socket.readableEnded || socket.destroyed)
       throw new Error('the proxy closed the connection');
     await once(socket, 'readable');

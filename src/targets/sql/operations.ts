@@ -25,7 +25,7 @@ export type Operation = (table: Table) => Promise<Completion>;
 export function operationOf(model: string, invocation: Invocation): Operation {
   const operation = REGISTER_MODELS.includes(model)
     ? registerOperation(invocation)
-    : transactionOperation(model, invocation);
+    : txnOperation(model, invocation);
   if (operation !== undefined) return operation;
   throw unsupportedOperationError(invocation, model, {
     target: 'SQL',
@@ -51,10 +51,7 @@ function registerOperation({ f, key = '', value }: Invocation): Operation | unde
 }
 
 /** Reads take no explicit locks, so that only the isolation level protects the transaction. */
-function transactionOperation(
-  model: string,
-  { f, key: group, value }: Invocation,
-): Operation | undefined {
+function txnOperation(model: string, { f, key: group, value }: Invocation): Operation | undefined {
   if (f !== 'txn' || !Array.isArray(value)) return undefined;
   const microOps = value as readonly MicroOperation[];
   if (!microOps.every(([type]) => MICRO_OPERATIONS.get(model)?.includes(type) === true))

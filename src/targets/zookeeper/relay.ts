@@ -38,15 +38,12 @@ export function startRelay(plan: RelayPlan): Promise<Server[]> {
       }),
     ),
   );
-  const incoming = relay(plan.behindLinks, (socket) => connectToServer(socket.setNoDelay(), plan));
+  const incoming = relay(plan.behindLinks, (socket) => dialServer(socket.setNoDelay(), plan));
   return Promise.all([...outgoing, incoming]);
 }
 
 /** Connects to the quorum or election port, depending on the connection's first bytes. */
-async function connectToServer(
-  socket: Socket,
-  { server, ports, peers }: RelayPlan,
-): Promise<Socket> {
+async function dialServer(socket: Socket, { server, ports, peers }: RelayPlan): Promise<Socket> {
   const start = await readExactly(socket, GREETING_BYTES);
   if (start[0] !== ELECTION_FIRST_BYTE) {
     return sendPrefix(await openLeader({ host: server, port: ports.quorum }), start);

@@ -80,17 +80,14 @@ async function download(
   }
   const lists = path.join(scratch, 'lists');
   await mkdir(path.join(lists, 'partial'), { recursive: true });
-  const own = [
-    `Dir::State::Lists=${lists}`,
-    ...(await suiteSourceOptions(packages.suite, scratch)),
-  ];
+  const own = [`Dir::State::Lists=${lists}`, ...(await suiteOptions(packages.suite, scratch))];
   const update = [...options, ...own].flatMap((option) => ['-o', option]);
   await output('apt-get', ['update', ...update], signal);
   await fetchAll(own);
 }
 
 /** Returns apt options that select a suite on this machine's Debian mirror. */
-async function suiteSourceOptions(
+async function suiteOptions(
   suite: string | undefined,
   scratch: string,
 ): Promise<readonly string[]> {

@@ -108,10 +108,8 @@ async function makeSkeleton(root: string): Promise<void> {
 async function linkApplets(root: string): Promise<void> {
   const busybox = path.join(root, 'usr/bin/busybox');
   for (const applet of (await output(busybox, ['--list'])).trim().split('\n')) {
-    const candidates = ['usr/bin', 'usr/sbin'].map((directory) =>
-      path.join(root, directory, applet),
-    );
-    if (candidates.some((candidate) => existsSync(candidate))) continue;
+    const files = ['usr/bin', 'usr/sbin'].map((directory) => path.join(root, directory, applet));
+    if (files.some((file) => existsSync(file))) continue;
     await symlink('busybox', path.join(root, 'usr/bin', applet));
   }
 }

@@ -70,7 +70,7 @@ export async function ensureImage(
   buildsByEngine.set(engine, images);
   const before = images.get(full);
   if (before !== undefined && options.isForced !== true) return before;
-  const making = buildIfMissing(engine, full, options);
+  const making = prepare(engine, full, options);
   images.set(full, making);
   try {
     return await making;
@@ -82,7 +82,7 @@ export async function ensureImage(
 
 /** Returns the image that a run would use, if it exists. Never builds. */
 export async function findImage(engine: Engine, name: ImageName): Promise<Image | undefined> {
-  const { tag } = await resolveImageInputs(engine, name);
+  const { tag } = await readInputs(engine, name);
   const id = await findImageId(engine, tag);
   return id === undefined ? undefined : { name, tag, id, isNew: false };
 }
@@ -101,12 +101,8 @@ export function imageNamed(name: string): ImageName {
   });
 }
 
-async function buildIfMissing(
-  engine: Engine,
-  name: ImageName,
-  options: EnsureOptions,
-): Promise<Image> {
-  const inputs = await resolveImageInputs(engine, name);
+async function prepare(engine: Engine, name: ImageName, options: EnsureOptions): Promise<Image> {
+  const inputs = await readInputs(engine, name);
   const { tag } = inputs;
   const before = await findImageId(engine, tag);
   if (before !== undefined && options.isForced !== true) {
@@ -165,7 +161,7 @@ async function removeStaleScratchDirectories(): Promise<void> {
   }
 }
 
-async function resolveImageInputs({ architecture }: Engine, name: ImageName): Promise<Inputs> {
+async function readInputs({ architecture }: Engine, name: ImageName): Promise<Inputs> {
   const recipe = recipeFor(name, architecture);
   const programs = new Map<string, string>();
   for (const [file, source] of Object.entries(recipe.programs)) {

@@ -68,36 +68,36 @@ async function removeRound(label: string): Promise<number> {
 
 /** Disconnects all containers, such as the owner's, because a network in use cannot be removed. */
 async function disconnectContainers(network: string): Promise<void> {
-  const { Containers: guests } = JSON.parse(await callDocker('GET', `/networks/${network}`)) as {
+  const { Containers: guests } = JSON.parse(await call('GET', `/networks/${network}`)) as {
     readonly Containers?: Readonly<Record<string, unknown>> | null;
   };
   for (const Container of Object.keys(guests ?? {})) {
-    await callDocker('POST', `/networks/${network}/disconnect`, { Container, Force: true });
+    await call('POST', `/networks/${network}/disconnect`, { Container, Force: true });
   }
 }
 
-interface DockerResource {
+interface Resource {
   readonly Id?: string;
   readonly Name?: string;
 }
 
-async function list(path: string): Promise<readonly DockerResource[]> {
-  const found = JSON.parse(await callDocker('GET', path)) as
-    readonly DockerResource[] | { Volumes: DockerResource[] | null };
+async function list(path: string): Promise<readonly Resource[]> {
+  const found = JSON.parse(await call('GET', path)) as
+    readonly Resource[] | { Volumes: Resource[] | null };
   return 'Volumes' in found ? (found.Volumes ?? []) : found;
 }
 
 async function deleteEach(
-  all: readonly DockerResource[],
-  path: (one: DockerResource) => string,
+  all: readonly Resource[],
+  path: (one: Resource) => string,
 ): Promise<void> {
-  await Promise.allSettled(all.map((one) => callDocker('DELETE', path(one))));
+  await Promise.allSettled(all.map((one) => call('DELETE', path(one))));
 }
 
 /** The engine's API version, cached after the first ping. */
 let version: string | undefined;
 
-async function callDocker(method: string, path: string, body?: object): Promise<string> {
+async function call(method: string, path: string, body?: object): Promise<string> {
   // Only the ping may be sent without an API version.
   version ??= (await send('GET', '/_ping')).version;
   return (await send(method, `/v${version}${path}`, body)).body;

@@ -49,16 +49,12 @@ export function requestOf({ f, key = '', value }: Invocation, serializable: bool
         parseResponse: (response) => ({ value: revisionOf(response) }),
       };
     default:
-      return conditionalWrite(f, key, fieldsOf(value) ?? {});
+      return writeIf(f, key, fieldsOf(value) ?? {});
   }
 }
 
 /** Writes if `mod_revision` (0 for an absent key) matches, and otherwise reads the object. */
-function conditionalWrite(
-  f: string,
-  namespace: string,
-  { name, mod, value, lease }: Fields,
-): Request {
+function writeIf(f: string, namespace: string, { name, mod, value, lease }: Fields): Request {
   const key = toBase64(`${namespace}/${String(name)}`);
   const change =
     f === 'delete'

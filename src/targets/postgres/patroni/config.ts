@@ -8,7 +8,7 @@ import type { Network } from './network.ts';
 export interface PatroniNode {
   readonly node: string;
   readonly network: Network;
-  readonly sqlConfig: Tunables;
+  readonly config: Tunables;
 }
 
 /** Runs once, on the first primary. The clients' user may see which timeline a standby receives. */
@@ -27,10 +27,7 @@ export function ttlSeconds(config: Tunables): number {
 }
 
 /** @param folder - the node's private directory, which `wrapper.ts` populates */
-export function patroniConfig(
-  { node, network, sqlConfig: config }: PatroniNode,
-  folder: string,
-): object {
+export function patroniConfig({ node, network, config }: PatroniNode, folder: string): object {
   const pem = `${folder}/key.pem`;
   const login = { sslmode: 'verify-ca', sslcert: pem, sslkey: pem, sslrootcert: pem };
   return {

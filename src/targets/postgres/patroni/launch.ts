@@ -38,13 +38,7 @@ export function patroniNode(request: LaunchRequest, config: Tunables): LaunchSpe
   const programs = { folder: path.dirname(file), env, root, moreFolders: ['usr/bin'] };
   const cluster = JSON.stringify([clusterId, network.etcdHosts]);
   if (!identities.has(cluster)) identities.set(cluster, newIdentity(programs, network.etcdHosts));
-  const launch: KeptPatroni = {
-    node,
-    network,
-    sqlConfig: config,
-    programs,
-    dataDir: path.resolve(dataDir),
-  };
+  const launch: KeptPatroni = { node, network, config, programs, dataDir: path.resolve(dataDir) };
   return {
     command: process.execPath,
     args: [WRAPPER_PATH, JSON.stringify(launch)],
