@@ -16,69 +16,68 @@ import { defined } from '../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
 import { extended } from './extended.ts';
 
-/** How long a node may take to read what it has and to answer, or to refuse. */
-const ANSWER_NS_MAX = 15 * SECOND;
-const LOOK_NS_MAX = 500 * MILLISECOND;
-const LOOK_STEP_NS = 20 * MILLISECOND;
-/** What is there to damage in any case. */
-const USUAL: DamageKind = 'bit-flip';
-const KINDS: readonly DamageKind[] = [USUAL, 'missing-file', 'snapshot'];
-/** All bits of a byte but one would be no less damaged; this one is in the middle. */
+/** Time limit for a restarted node to load its data and either respond or exit. */
+const RESPONSE_NS_MAX = 15 * SECOND;
+const PROBE_NS_MAX = 500 * MILLISECOND;
+const PROBE_INTERVAL_NS = 20 * MILLISECOND;
+/** The fallback kind of damage, which is possible with any data. */
+const FALLBACK: DamageKind = 'bit-flip';
+const KINDS: readonly DamageKind[] = [FALLBACK, 'missing-file', 'snapshot'];
+/** Any bit would do; this one is in the middle of the byte. */
 const FLIPPED_BIT = 0x10;
 
 export interface DamageParts {
   readonly target: Pick<Target, 'probe' | 'damage'>;
   readonly clock: Clock;
-  /** Gives up what is under way. */
+  /** Aborts the operation in progress. */
   readonly signal: AbortSignal;
 }
 
-/** The same cluster, whose nodes' data can be damaged if its target says how and its files can be reached. */
-export function withDamage(cluster: Cluster, parts: DamageParts): Cluster {
+/** Adds the data corruption fault, if the target supports it and node files are accessible. */
+export function withDamage(cluster: Cluster, options: DamageParts): Cluster {
   const { files, processes } = cluster;
-  if (parts.target.damage === undefined || files === undefined || processes === undefined) {
+  if (options.target.damage === undefined || files === undefined || processes === undefined) {
     return cluster;
   }
-  const damager = new Damager({ cluster, files, processes, ...parts });
+  const damager = new Damager({ cluster, files, processes, ...options });
   return extended(cluster, {
     damage: damager,
     onUnexpectedExit: (listener) => damager.onUnexpectedExit(listener),
   });
 }
 
-/** A node that was started on damaged data. */
-interface Damaged {
-  /** Puts back what was there. */
+interface DamagedNode {
+  /** Restores the original data. */
   readonly undo: (stored: NodeFiles) => Promise<void>;
 }
 
-interface Done {
+interface Outcome {
   readonly done: DamageKind;
   readonly damage: Damage;
 }
 
-type Parts = DamageParts & {
+type DamagerOptions = DamageParts & {
   readonly cluster: Cluster;
   readonly files: FileControl;
   readonly processes: ProcessControl;
 };
 
 class Damager implements DamageControl {
-  readonly #parts: Parts;
-  readonly #damaged = new Map<NodeId, Damaged>();
-  /** Those whose damage is in force: that they end is what they should do. */
-  readonly #excused = new Set<NodeId>();
+  readonly #options: DamagerOptions;
+  readonly #damaged = new Map<NodeId, DamagedNode>();
+  /** Nodes with damaged data. Their exits are expected and are not reported as crashes. */
+  readonly #expectedToExit = new Set<NodeId>();
   readonly #listeners: ((exit: UnexpectedExit) => void)[] = [];
 
-  constructor(parts: Parts) {
-    this.#parts = parts;
+  constructor(options: DamagerOptions) {
+    this.#options = options;
   }
 
   onUnexpectedExit(listener: (exit: UnexpectedExit) => void): void {
     this.#listeners.push(listener);
     if (this.#listeners.length > 1) return;
-    this.#parts.cluster.onUnexpectedExit((exit) => {
-      if (this.#excused.has(exit.node)) return;
+    this.#options.cluster.onUnexpectedExit((exit) => {
+      if (this.#expectedToExit.has(exit.node)) return;
       for (const one of this.#listeners) one(exit);
     });
   }
@@ -86,13 +85,13 @@ class Damager implements DamageControl {
   async damage(nodes: readonly NodeId[], kind: string): Promise<DiskFault> {
     const wanted = defined(
       KINDS.find((one) => one === kind),
-      `there is no damage called ${kind}`,
+      `unknown kind of damage: ${kind}`,
     );
     await using healing = new AsyncDisposableStack();
     healing.defer(() => this.#heal(nodes));
-    const looks = await allEnded(nodes.map((node) => this.#damage(node, wanted)));
+    const observations = await allEnded(nodes.map((node) => this.#damage(node, wanted)));
     const moved = healing.move();
-    return { looks, [Symbol.asyncDispose]: () => moved.disposeAsync() };
+    return { looks: observations, [Symbol.asyncDispose]: () => moved.disposeAsync() };
   }
 
   async healAll(): Promise<void> {
@@ -100,79 +99,77 @@ class Damager implements DamageControl {
   }
 
   async #damage(node: NodeId, wanted: DamageKind): Promise<DamageLook> {
-    const { processes } = this.#parts;
+    const { processes } = this.#options;
     await processes.kill(node);
-    // With its next life a node may begin another file of its log; a snapshot takes longer.
+    // A restart may create another log file, so it is worth a retry. A snapshot takes longer.
     const mayComeSoon = wanted === 'missing-file';
-    let found = await this.#try(node, mayComeSoon ? [wanted] : [wanted, USUAL]);
+    let found = await this.#tryDamage(node, mayComeSoon ? [wanted] : [wanted, FALLBACK]);
     if (found === undefined && mayComeSoon) {
       await processes.start(node);
-      await this.#answerOf(node);
+      await this.#awaitReaction(node);
       await processes.kill(node);
-      found = await this.#try(node, [wanted, USUAL]);
+      found = await this.#tryDamage(node, [wanted, FALLBACK]);
     }
     await processes.start(node);
-    const answer = await this.#answerOf(node);
-    // Nobody knows what it would still do with it.
-    if (answer === 'silent') await processes.kill(node);
+    const response = await this.#awaitReaction(node);
+    // An unresponsive node could still do anything with the damaged data.
+    if (response === 'silent') await processes.kill(node);
     const { done = null, damage } = found ?? {};
     const file =
       damage === undefined ? null : 'at' in damage ? `${damage.path}@${damage.at}` : damage.path;
-    return { type: 'damage', node, wanted, done, file, answer };
+    return { type: 'damage', node, wanted, done, file, answer: response };
   }
 
-  /** Does the first of these for which there is something in the node's data. */
-  async #try(node: NodeId, kinds: readonly DamageKind[]): Promise<Done | undefined> {
-    const { files, target } = this.#parts;
+  /** Applies the first kind of damage that is possible with the node's current data. */
+  async #tryDamage(node: NodeId, kinds: readonly DamageKind[]): Promise<Outcome | undefined> {
+    const { files, target } = this.#options;
     await using stored = await files.open(node);
     for (const done of kinds) {
       const damage = await target.damage?.(done, stored);
       if (damage === undefined) continue;
-      this.#damaged.set(node, { undo: await inflict(stored, damage) });
-      this.#excused.add(node);
+      this.#damaged.set(node, { undo: await applyDamage(stored, damage) });
+      this.#expectedToExit.add(node);
       return { done, damage };
     }
     return undefined;
   }
 
-  async #answerOf(node: NodeId): Promise<DamageLook['answer']> {
-    const { clock, cluster, processes, target, signal } = this.#parts;
-    const deadlineNs = clock.now() + ANSWER_NS_MAX;
+  async #awaitReaction(node: NodeId): Promise<DamageLook['answer']> {
+    const { clock, cluster, processes, target, signal } = this.#options;
+    const deadlineNs = clock.now() + RESPONSE_NS_MAX;
     while (clock.now() < deadlineNs && !signal.aborted) {
       if (processes.pid(node) === undefined) return 'refused';
-      const status = await target.probe(cluster.url(node), LOOK_NS_MAX);
+      const status = await target.probe(cluster.url(node), PROBE_NS_MAX);
       if (status !== undefined && !('failure' in status)) return 'served';
-      await clock.sleep(LOOK_STEP_NS, signal);
+      await clock.sleep(PROBE_INTERVAL_NS, signal);
     }
     return 'silent';
   }
 
-  /**
-   * Of a node that serves nothing is undone: it has repaired what was damaged, or has written over it.
-   */
+  /** Restores the data of stopped nodes. A running node has repaired or overwritten the damage. */
   async #heal(nodes: readonly NodeId[]): Promise<void> {
-    const { processes } = this.#parts;
+    const { processes } = this.#options;
     await allEnded(
       nodes.map(async (node) => {
         const damaged = this.#damaged.get(node);
         if (processes.pid(node) === undefined) {
           if (damaged !== undefined) {
-            await using stored = await this.#parts.files.open(node);
+            await using stored = await this.#options.files.open(node);
             await damaged.undo(stored);
           }
-          // From here on it has no reason to end.
-          this.#excused.delete(node);
+          // From now on, an exit of the node counts as a crash.
+          this.#expectedToExit.delete(node);
           await processes.start(node);
         }
         this.#damaged.delete(node);
-        this.#excused.delete(node);
+        this.#expectedToExit.delete(node);
       }),
     );
   }
 }
 
-/** @returns what undoes it */
-async function inflict(stored: NodeFiles, damage: Damage): Promise<Damaged['undo']> {
+/** Applies the damage and returns a function that reverts it. */
+async function applyDamage(stored: NodeFiles, damage: Damage): Promise<DamagedNode['undo']> {
   const { path } = damage;
   if (!('at' in damage)) {
     await stored.takeAway(path);
@@ -180,7 +177,7 @@ async function inflict(stored: NodeFiles, damage: Damage): Promise<Damaged['undo
   }
   const { at } = damage;
   const before = await stored.read(path, at, 1);
-  const byte = defined(before[0], `${path} has a byte ${at}`);
+  const byte = defined(before[0], `${path} has a byte at offset ${at}`);
   await stored.write(path, at, Uint8Array.of(byte ^ FLIPPED_BIT));
   return (later) => later.write(path, at, before);
 }

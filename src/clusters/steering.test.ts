@@ -11,24 +11,30 @@ import { steeringOf, withSteering } from './steering.ts';
 const names = (...all: readonly string[]): readonly NodeId[] => all.map(nodeId);
 const FIRST = names('n1', 'n2', 'n3');
 
-function steered(admin?: (store: FakeStore) => TargetAdmin, signal?: AbortSignal) {
+function setUpCluster(admin?: (store: FakeStore) => TargetAdmin, signal?: AbortSignal) {
   const clock = new SimulatedClock();
   const store = new FakeStore(clock, 3, 2);
-  const { membership: _, leadership: __, ...unsteered } = store.cluster();
-  const cluster = withSteering(unsteered, {
+  const { membership: _, leadership: __, ...baseCluster } = store.cluster();
+  const cluster = withSteering(baseCluster, {
     target: { ...store.target(), admin: admin?.(store) ?? store.admin },
     clock,
     signal: signal ?? new AbortController().signal,
   });
   const change = (...voters: readonly string[]): Promise<AdminRequest> =>
-    clock.drive(defined(cluster.membership, 'it can').change(names(...voters)));
+    clock.drive(
+      defined(cluster.membership, 'the target supports membership changes').change(
+        names(...voters),
+      ),
+    );
   const transfer = (to: string): Promise<AdminRequest> =>
-    clock.drive(defined(cluster.leadership, 'it can').transfer(nodeId(to)));
+    clock.drive(
+      defined(cluster.leadership, 'the target supports leadership transfers').transfer(nodeId(to)),
+    );
   return { clock, store, cluster, change, transfer };
 }
 
-test('a change is asked of the leader, and done when it is seen and complete', async () => {
-  const { store, change, cluster } = steered();
+test('a membership change is sent to the leader and is done once the new voters are observed', async () => {
+  const { store, change, cluster } = setUpCluster();
   expect(cluster.membership?.first).toEqual(FIRST);
   store.depose();
   expect(await change('n5', 'n2', 'n3', 'n4')).toMatchObject({
@@ -39,14 +45,14 @@ test('a change is asked of the leader, and done when it is seen and complete', a
   expect(store.voters).toEqual(['n2', 'n3', 'n4', 'n5']);
 });
 
-test('what is so already is not asked for', async () => {
-  const { change, transfer } = steered();
+test('no admin request is sent when the cluster is already in the requested state', async () => {
+  const { change, transfer } = setUpCluster();
   expect(await change('n3', 'n1', 'n2')).toMatchObject({ outcome: { type: 'done' }, attempts: 0 });
   expect(await transfer('n1')).toMatchObject({ outcome: { type: 'done' }, attempts: 0 });
 });
 
-test('whoever refuses is asked again until the time is up; that it refused is told', async () => {
-  const { store, change, transfer } = steered();
+test('a rejected admin request is retried until the time limit and then reported as refused', async () => {
+  const { store, change, transfer } = setUpCluster();
   store.refusesAdmin = 'not today';
   const changed = await change('n1', 'n2');
   expect(changed.outcome).toEqual({ type: 'refused', error: 'not today' });
@@ -55,28 +61,27 @@ test('whoever refuses is asked again until the time is up; that it refused is to
   expect((await transfer('n2')).outcome).toEqual({ type: 'refused', error: 'not today' });
 });
 
-test('what was answered as done and is not seen is unknown: it may still come', async () => {
-  const { store, change, transfer } = steered();
+test('an acknowledged admin request without a visible effect has an unknown outcome', async () => {
+  const { store, change, transfer } = setUpCluster();
   store.pretendsAdmin = true;
   expect(await change('n1', 'n2')).toMatchObject({ outcome: { type: 'unknown' } });
   expect(await transfer('n2')).toMatchObject({ outcome: { type: 'unknown' } });
 });
 
-test('an answer that was lost does not make a change undone: it is looked at', async () => {
+test('an admin request whose response was lost is done once its effect is observed', async () => {
   const lost: AdminOutcome = { type: 'unknown', error: 'no answer in time' };
-  const { change, transfer } = steered((store) => ({
+  const { change, transfer } = setUpCluster((store) => ({
     ...store.admin,
-    changeMembers: async (...asked) => store.admin.changeMembers(...asked).then(() => lost),
-    transferLeadership: async (...asked) =>
-      store.admin.transferLeadership(...asked).then(() => lost),
+    changeMembers: async (...args) => store.admin.changeMembers(...args).then(() => lost),
+    transferLeadership: async (...args) => store.admin.transferLeadership(...args).then(() => lost),
   }));
   expect(await change('n1', 'n2')).toMatchObject({ outcome: { type: 'done' }, attempts: 1 });
   expect(await transfer('n2')).toMatchObject({ outcome: { type: 'done' }, attempts: 1 });
 });
 
-test('an unknown outcome is not forgotten for a later refusal', async () => {
+test('a later rejection does not replace the unknown outcome of an admin request', async () => {
   let isFirst = true;
-  const { change } = steered((store) => ({
+  const { change } = setUpCluster((store) => ({
     ...store.admin,
     changeMembers: async () => {
       if (!isFirst) return { type: 'refused', error: 'no' };
@@ -87,8 +92,8 @@ test('an unknown outcome is not forgotten for a later refusal', async () => {
   expect((await change('n1', 'n2')).outcome).toEqual({ type: 'unknown', error: 'lost' });
 });
 
-test('a hand-over tells the term of the new leader, and that of the one before', async () => {
-  const { store, transfer } = steered();
+test('a leadership transfer reports the terms of the new and the previous leader', async () => {
+  const { store, transfer } = setUpCluster();
   store.depose();
   expect(await transfer('n3')).toMatchObject({
     asked: 'n3',
@@ -97,35 +102,37 @@ test('a hand-over tells the term of the new leader, and that of the one before',
   });
 });
 
-test('without a leader nobody is asked, and nothing has happened', async () => {
-  const { clock, store, change } = steered();
+test('without a leader, a membership change is refused and no request is sent', async () => {
+  const { clock, store, change } = setUpCluster();
   store.electsNobody = true;
   await clock.drive(store.processes.kill(nodeId('n1')));
   expect(await change('n2', 'n3')).toMatchObject({ outcome: { type: 'refused' }, attempts: 0 });
 });
 
-test('an interrupted run gives up at once', async () => {
+test('an interrupted run abandons a membership change immediately', async () => {
   const stop = new AbortController();
-  const { clock, store, change } = steered(undefined, stop.signal);
+  const { clock, store, change } = setUpCluster(undefined, stop.signal);
   store.refusesAdmin = 'not today';
   stop.abort();
   expect(await change('n1', 'n2')).toMatchObject({ outcome: { type: 'refused' } });
   expect(clock.now()).toBeLessThan(SECOND);
 });
 
-test('a cluster can be asked for what its target says how to ask for, and for nothing else', () => {
-  const { admin } = steered().store;
+test('a cluster offers exactly the admin operations that its target implements', () => {
+  const { admin } = setUpCluster().store;
   const members = async () => undefined;
   const changeMembers: TargetAdmin['changeMembers'] = async () => ({ type: 'done' });
-  const can = (admin: TargetAdmin): readonly (keyof Cluster)[] => {
-    const { cluster } = steered(() => admin);
+  const listCapabilities = (admin: TargetAdmin): readonly (keyof Cluster)[] => {
+    const { cluster } = setUpCluster(() => admin);
     const shown = (['membership', 'leadership'] as const).filter((one) => cluster[one]);
     expect(steeringOf({ admin })).toEqual(shown);
     return shown;
   };
-  expect(can({})).toEqual([]);
-  expect(can({ members })).toEqual([]);
-  expect(can({ members, changeMembers })).toEqual(['membership']);
-  expect(can({ transferLeadership: async () => ({ type: 'done' }) })).toEqual(['leadership']);
-  expect(can(admin)).toEqual(['membership', 'leadership']);
+  expect(listCapabilities({})).toEqual([]);
+  expect(listCapabilities({ members })).toEqual([]);
+  expect(listCapabilities({ members, changeMembers })).toEqual(['membership']);
+  expect(listCapabilities({ transferLeadership: async () => ({ type: 'done' }) })).toEqual([
+    'leadership',
+  ]);
+  expect(listCapabilities(admin)).toEqual(['membership', 'leadership']);
 });

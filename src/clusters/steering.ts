@@ -13,26 +13,25 @@ import type { Target } from '../contracts/target.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
 import { extended } from './extended.ts';
 
-/** A change may have to wait for an election, and for nodes that are sent everything first. */
+/** A membership change may have to wait for an election and for new nodes to catch up. */
 const CHANGE_NS_MAX = 15 * SECOND;
 const TRANSFER_NS_MAX = 10 * SECOND;
-/** For one answer. */
-const CHANGE_ANSWER_NS_MAX = 5 * SECOND;
-const TRANSFER_ANSWER_NS_MAX = 2 * SECOND;
-const LOOK_NS_MAX = 500 * MILLISECOND;
-/** Between two looks at what has become of a request, and between two attempts. */
-const LOOK_STEP_NS = 20 * MILLISECOND;
-const AGAIN_NS = 100 * MILLISECOND;
+/** Timeouts for a single admin request. */
+const CHANGE_RESPONSE_NS_MAX = 5 * SECOND;
+const TRANSFER_RESPONSE_NS_MAX = 2 * SECOND;
+const PROBE_NS_MAX = 500 * MILLISECOND;
+/** The interval between checks of a request's effect, and the delay before a retry. */
+const PROBE_INTERVAL_NS = 20 * MILLISECOND;
+const RETRY_DELAY_NS = 100 * MILLISECOND;
 
-/** What is needed of a target to change its clusters. */
 export interface SteeringParts {
   readonly target: Pick<Target, 'probe' | 'admin'>;
   readonly clock: Clock;
-  /** Gives up what is under way. */
+  /** Aborts the operation in progress. */
   readonly signal: AbortSignal;
 }
 
-/** What a target's clusters can be asked for. */
+/** Returns the admin capabilities (membership, leadership) that the target supports. */
 export function steeringOf({ admin }: Pick<Target, 'admin'>): readonly Capability[] {
   const knowsMembers = admin?.members !== undefined && admin.changeMembers !== undefined;
   return [
@@ -41,13 +40,13 @@ export function steeringOf({ admin }: Pick<Target, 'admin'>): readonly Capabilit
   ];
 }
 
-/** The same cluster, whose members and leader can be changed as far as its target says how. */
-export function withSteering(cluster: Cluster, parts: SteeringParts): Cluster {
-  const steering = new Steering(cluster, parts);
-  const capabilities = steeringOf(parts.target);
+/** Adds membership changes and leadership transfers, as far as the target supports them. */
+export function withSteering(cluster: Cluster, options: SteeringParts): Cluster {
+  const operations = new AdminOperations(cluster, options);
+  const capabilities = steeringOf(options.target);
   return extended(cluster, {
-    ...(capabilities.includes('membership') ? { membership: steering.membership } : {}),
-    ...(capabilities.includes('leadership') ? { leadership: steering.leadership } : {}),
+    ...(capabilities.includes('membership') ? { membership: operations.membership } : {}),
+    ...(capabilities.includes('leadership') ? { leadership: operations.leadership } : {}),
   });
 }
 
@@ -56,23 +55,23 @@ interface Leader {
   readonly term: number;
 }
 
-/** A request on its way. */
-interface Pursuit {
-  readonly asked: AdminRequest['asked'];
+/** An admin request that is retried until its effect is observed. */
+interface AdminTask {
+  readonly requested: AdminRequest['asked'];
   readonly limitNs: number;
-  /** True when it has come about. */
+  /** Returns true once the cluster is in the requested state. */
   readonly isDone: (leader: Leader) => Promise<boolean>;
-  /** Undefined: not now. */
-  readonly ask: (leader: Leader, timeoutNs: number) => Promise<AdminOutcome | undefined>;
+  /** Sends the request. Returns undefined if it cannot be sent yet. */
+  readonly send: (leader: Leader, timeoutNs: number) => Promise<AdminOutcome | undefined>;
 }
 
-class Steering {
+class AdminOperations {
   readonly #cluster: Cluster;
-  readonly #parts: SteeringParts;
+  readonly #options: SteeringParts;
 
-  constructor(cluster: Cluster, parts: SteeringParts) {
+  constructor(cluster: Cluster, options: SteeringParts) {
     this.#cluster = cluster;
-    this.#parts = parts;
+    this.#options = options;
   }
 
   get membership(): MembershipControl {
@@ -89,88 +88,85 @@ class Steering {
   }
 
   #change(voters: readonly NodeId[]): Promise<AdminRequest> {
-    const { admin } = this.#parts.target;
+    const { admin } = this.#options.target;
     let known: Members | undefined;
-    return this.#pursue({
-      asked: voters,
+    return this.#retry({
+      requested: voters,
       limitNs: CHANGE_NS_MAX,
       isDone: async ({ node }) => {
         known = await this.#members(node);
-        return known !== undefined && isAtRest(known) && areSame(known.voters, voters);
+        return known !== undefined && isStable(known) && haveSameNodes(known.voters, voters);
       },
-      ask: async ({ node }, timeoutNs) => {
-        // Another change is under way, perhaps this one: it is not asked for twice.
-        if (known === undefined || !isAtRest(known)) return undefined;
-        const limitNs = Math.min(timeoutNs, CHANGE_ANSWER_NS_MAX);
+      send: async ({ node }, timeoutNs) => {
+        // Do not send a request while a change is in progress: it may be this same change.
+        if (known === undefined || !isStable(known)) return undefined;
+        const limitNs = Math.min(timeoutNs, CHANGE_RESPONSE_NS_MAX);
         return admin?.changeMembers?.(this.#cluster.url(node), voters, limitNs);
       },
     });
   }
 
   async #transfer(to: NodeId): Promise<AdminRequest> {
-    const { admin } = this.#parts.target;
+    const { admin } = this.#options.target;
     let led: AdminRequest['led'];
     let termBefore: number | undefined;
-    const request = await this.#pursue({
-      asked: to,
+    const request = await this.#retry({
+      requested: to,
       limitNs: TRANSFER_NS_MAX,
       isDone: async ({ node, term }) => {
         termBefore ??= term;
         led = node === to ? { term, termBefore } : undefined;
         return led !== undefined;
       },
-      ask: async ({ node }, timeoutNs) => {
-        const limitNs = Math.min(timeoutNs, TRANSFER_ANSWER_NS_MAX);
+      send: async ({ node }, timeoutNs) => {
+        const limitNs = Math.min(timeoutNs, TRANSFER_RESPONSE_NS_MAX);
         return admin?.transferLeadership?.(this.#cluster.url(node), to, limitNs);
       },
     });
     return led === undefined ? request : { ...request, led };
   }
 
-  /**
-   * Asks the leader until it has come about. To ask again does no harm: what is asked for is a state, and
-   * not a step.
-   */
-  async #pursue({ asked, limitNs, isDone, ask }: Pursuit): Promise<AdminRequest> {
-    const { clock, signal } = this.#parts;
+  /** Sends the request to the leader until it takes effect. Admin requests are idempotent. */
+  async #retry({ requested, limitNs, isDone, send }: AdminTask): Promise<AdminRequest> {
+    const { clock, signal } = this.#options;
     const startedNs = clock.now();
     const leftNs = (): number => startedNs + limitNs - clock.now();
-    let outcome: AdminOutcome = { type: 'refused', error: 'no node led that could be asked' };
+    let outcome: AdminOutcome = { type: 'refused', error: 'no leader was available' };
     let attempts = 0;
     let notBeforeNs = startedNs;
     const ended = (last: AdminOutcome): AdminRequest => {
-      return { asked, outcome: last, attempts, startedNs, endedNs: clock.now() };
+      return { asked: requested, outcome: last, attempts, startedNs, endedNs: clock.now() };
     };
     for (;;) {
       const leader = await this.#leader();
       if (leader !== undefined) {
         if (await isDone(leader)) return ended({ type: 'done' });
         if (leftNs() > 0 && clock.now() >= notBeforeNs) {
-          const answer = await ask(leader, leftNs());
-          if (answer !== undefined) {
+          const response = await send(leader, leftNs());
+          if (response !== undefined) {
             attempts++;
-            outcome = isWorse(answer, outcome) ? answer : outcome;
-            notBeforeNs = clock.now() + AGAIN_NS;
-            // It says so itself: it is looked at at once.
-            if (answer.type === 'done' && leftNs() > 0) continue;
+            outcome = shouldReplaceOutcome(response, outcome) ? response : outcome;
+            notBeforeNs = clock.now() + RETRY_DELAY_NS;
+            // The leader reported success, so verify the result immediately.
+            if (response.type === 'done' && leftNs() > 0) continue;
           }
         }
       }
-      if (leftNs() <= 0 || signal.aborted) return ended(unseen(outcome));
-      await clock.sleep(Math.min(LOOK_STEP_NS, leftNs()), signal);
+      if (leftNs() <= 0 || signal.aborted) return ended(markUnconfirmed(outcome));
+      await clock.sleep(Math.min(PROBE_INTERVAL_NS, leftNs()), signal);
     }
   }
 
   async #members(node: NodeId): Promise<Members | undefined> {
-    return this.#parts.target.admin?.members?.(this.#cluster.url(node), LOOK_NS_MAX);
+    return this.#options.target.admin?.members?.(this.#cluster.url(node), PROBE_NS_MAX);
   }
 
-  /** Who says that it leads, of the highest term; undefined when nobody does. */
+  /** Returns the node that claims leadership in the highest term, if there is one. */
   async #leader(): Promise<Leader | undefined> {
     const { nodes } = this.#cluster;
     const leaders = await Promise.all(
       nodes.map(async (node): Promise<readonly Leader[]> => {
-        const status = await this.#parts.target.probe(this.#cluster.url(node), LOOK_NS_MAX);
+        const status = await this.#options.target.probe(this.#cluster.url(node), PROBE_NS_MAX);
         if (status === undefined || 'failure' in status) return [];
         const { role, term } = status;
         return role === 'leader' && term !== undefined ? [{ node, term }] : [];
@@ -180,22 +176,22 @@ class Steering {
   }
 }
 
-/** What may have happened is not forgotten for a later refusal. */
-function isWorse(answer: AdminOutcome, before: AdminOutcome): boolean {
-  return before.type === 'refused' || answer.type !== 'refused';
+/** A later rejection must not replace the outcome of an attempt that may have taken effect. */
+function shouldReplaceOutcome(response: AdminOutcome, before: AdminOutcome): boolean {
+  return before.type === 'refused' || response.type !== 'refused';
 }
 
-/** Of what was answered and not seen nobody knows whether it is still to come. */
-function unseen(outcome: AdminOutcome): AdminOutcome {
+/** An acknowledged request whose effect was not observed may still take effect later. */
+function markUnconfirmed(outcome: AdminOutcome): AdminOutcome {
   return outcome.type === 'done'
-    ? { type: 'unknown', error: 'it was answered as done, but no leader showed it' }
+    ? { type: 'unknown', error: 'the request was acknowledged, but no leader showed its effect' }
     : outcome;
 }
 
-function isAtRest({ outgoing, isCommitted = true }: Members): boolean {
+function isStable({ outgoing, isCommitted = true }: Members): boolean {
   return outgoing.length === 0 && isCommitted;
 }
 
-function areSame(some: readonly NodeId[], others: readonly NodeId[]): boolean {
+function haveSameNodes(some: readonly NodeId[], others: readonly NodeId[]): boolean {
   return some.length === others.length && some.every((node) => others.includes(node));
 }

@@ -17,7 +17,7 @@ vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 const [n1, n2] = [nodeId('n1'), nodeId('n2')];
 const HOUR_S = 3600;
 
-describe.skipIf(!hasEngine)('clocks of containers', () => {
+describe.skipIf(!hasEngine)('clock faults in containers', () => {
   const logDir = mkdtempSync(join(tmpdir(), 'gong-clocks-'));
   let cluster: Cluster;
   let clocks: ClockControl;
@@ -31,30 +31,33 @@ describe.skipIf(!hasEngine)('clocks of containers', () => {
       clusterId: `gong-test-clocks-${process.pid}`,
       uses: new Set(['clocks']),
     });
-    clocks = defined(cluster.clocks, 'it was asked for');
-    await Promise.all(cluster.nodes.map((node) => vi.waitFor(() => ask(node), 30_000)));
+    clocks = defined(cluster.clocks, 'the cluster was launched with clock faults');
+    await Promise.all(cluster.nodes.map((node) => vi.waitFor(() => send(node), 30_000)));
   });
   afterAll(async () => {
     await cluster[Symbol.asyncDispose]();
     rmSync(logDir, { recursive: true, force: true });
   });
 
-  function ask(node: NodeId): Promise<Response> {
+  function send(node: NodeId): Promise<Response> {
     return fetch(`${cluster.url(node)}/status`, { signal: AbortSignal.timeout(10_000) });
   }
 
-  /** Whole hours by which the node's own word is ahead of this machine's clock. */
+  /** Returns the node's reported clock offset from this machine, rounded to hours. */
   async function hoursAhead(node: NodeId): Promise<number> {
-    const date = defined((await ask(node)).headers.get('date') ?? undefined, 'answers have one');
+    const date = defined(
+      (await send(node)).headers.get('date') ?? undefined,
+      'responses have a Date header',
+    );
     return Math.round((Date.parse(date) - Date.now()) / 1000 / HOUR_S) + 0;
   }
 
   async function upMs(node: NodeId): Promise<number> {
-    return ((await (await ask(node)).json()) as FakeStatus).upMs;
+    return ((await (await send(node)).json()) as FakeStatus).upMs;
   }
 
-  test('jump where they are told to, add up, and are right again; time that passed goes on', async () => {
-    const begunMs = performance.now();
+  test('clock jumps affect only the chosen nodes, add up, heal, and leave monotonic time alone', async () => {
+    const startedMs = performance.now();
     const upBefore = await upMs(n1);
     const back = await clocks.jump([n1], -5 * HOUR_S * SECOND);
     expect([await hoursAhead(n1), await hoursAhead(n2)]).toEqual([-5, 0]);
@@ -67,12 +70,12 @@ describe.skipIf(!hasEngine)('clocks of containers', () => {
     expect([await hoursAhead(n1), await hoursAhead(n2)]).toEqual([0, 0]);
     const passedMs = (await upMs(n1)) - upBefore;
     expect(passedMs).toBeGreaterThan(0);
-    expect(passedMs).toBeLessThanOrEqual(performance.now() - begunMs);
+    expect(passedMs).toBeLessThanOrEqual(performance.now() - startedMs);
 
-    const seen = ahead.seen.map((look) => {
-      const aheadNs = look.type === 'clock' ? look.aheadNs : null;
+    const seen = ahead.seen.map((observation) => {
+      const aheadNs = observation.type === 'clock' ? observation.aheadNs : null;
       const hours = aheadNs === null ? null : Math.round(aheadNs / SECOND / HOUR_S) + 0;
-      return [look.node, 'moment' in look && look.moment, hours];
+      return [observation.node, 'moment' in observation && observation.moment, hours];
     });
     expect(seen).toEqual([
       [n1, 'before', -5],
@@ -84,13 +87,13 @@ describe.skipIf(!hasEngine)('clocks of containers', () => {
     ]);
   });
 
-  test('are as wrong for a node that starts again, and can be set while it is down', async () => {
-    const processes = defined(cluster.processes, 'it has some');
+  test('a clock offset survives a restart and can be changed while the node is down', async () => {
+    const processes = defined(cluster.processes, 'the cluster has process control');
     await clocks.jump([n1], 7 * HOUR_S * SECOND);
     await processes.kill(n1);
     await clocks.jump([n1], HOUR_S * SECOND);
     await processes.start(n1);
-    await vi.waitFor(() => ask(n1), 30_000);
+    await vi.waitFor(() => send(n1), 30_000);
     expect(await hoursAhead(n1)).toBe(8);
     await clocks.healAll();
     expect(await hoursAhead(n1)).toBe(0);

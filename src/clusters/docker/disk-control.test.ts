@@ -7,8 +7,8 @@ import { type Pod, Pods } from './pods.ts';
 
 const n1 = nodeId('n1');
 
-/** One node and its disk, of an engine that is not there. */
-function scene() {
+/** Creates one node and its disk, with a fake Docker engine. */
+function setUpDisk() {
   const pods = new Pods([n1]);
   const exits: unknown[] = [];
   pods.onUnexpectedExit(({ code }) => exits.push(code));
@@ -28,23 +28,23 @@ function scene() {
     },
   };
   pods.add({ node: n1, process, container: { id: 'c1' } } as unknown as Pod);
-  /** What a small write meets. */
+  /** The error message that a probe write returns. */
   let trouble = '';
-  const keeper = {
+  const manager = {
     deviceNumber: () => '7:1',
     run: async (script: string) => (script.startsWith('cat ') ? `1.00 1.01 ${trouble}\n` : ''),
   };
-  const disks = new KeptDisks(keeper as unknown as DiskKeeper, pods);
+  const disks = new KeptDisks(manager as unknown as DiskKeeper, pods);
   const heal = async (fault: DiskFault): Promise<void> => {
     trouble = '';
     await fault[Symbol.asyncDispose]();
   };
-  return { disks, crash, exits, heal, meets: (words: string) => (trouble = words), process };
+  return { disks, crash, exits, heal, meets: (message: string) => (trouble = message), process };
 }
 
-test('a node may end while its disk is full; once it was started again it may not', async () => {
-  const { disks, crash, exits, heal, meets, process } = scene();
-  meets('No space left');
+test('a node exit is expected while its disk is full, but is a crash after the heal', async () => {
+  const { disks, crash, exits, heal, meets: failWritesWith, process } = setUpDisk();
+  failWritesWith('No space left');
   const fault = await disks.trouble([n1], { type: 'full' });
   crash(1);
   process.start = async () => crash(2);
@@ -52,16 +52,16 @@ test('a node may end while its disk is full; once it was started again it may no
   expect(exits).toEqual([2]);
 });
 
-test('a node that does not recover from a power failure has crashed', async () => {
-  const { disks, crash, exits, heal, process } = scene();
+test('a node that exits while recovering from a power failure is reported as crashed', async () => {
+  const { disks, crash, exits, heal, process } = setUpDisk();
   const fault = await disks.failPower([n1]);
   process.start = async () => crash(3);
   await heal(fault);
   expect(exits).toEqual([3]);
 });
 
-test('a slow disk is no reason to end', async () => {
-  const { disks, crash, exits, heal } = scene();
+test('a node exit during a slow disk fault is reported as a crash', async () => {
+  const { disks, crash, exits, heal } = setUpDisk();
   const fault = await disks.trouble([n1], { type: 'slow', writesPerSecond: 5 });
   crash(4);
   await heal(fault);

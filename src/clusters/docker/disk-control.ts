@@ -1,30 +1,38 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { DiskControl, DiskFault, DiskLook, DiskTrouble } from '../../contracts/cluster.ts';
+import type {
+  DiskControl,
+  DiskFault,
+  DiskLook,
+  DiskTrouble,
+  FileControl,
+  NodeFiles,
+} from '../../contracts/cluster.ts';
 import type { NodeId } from '../../contracts/names.ts';
 import { allEnded } from '../../lib/all-ended.ts';
 import { assertNever } from '../../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
-import type { DiskKeeper } from './disk-keeper.ts';
+import { DiskKeeper } from './disk-keeper.ts';
+import type { PodFeature } from './pod-feature.ts';
 import type { Pods } from './pods.ts';
 
-type WriteLook = Extract<DiskLook, { type: 'write' }>;
-type Excuses = ReadonlyMap<NodeId, Disposable>;
+type WriteObservation = Extract<DiskLook, { type: 'write' }>;
+type ExitAllowances = ReadonlyMap<NodeId, Disposable>;
 
-/** Writes that a look consists of, each synced. */
-const WRITES = 5;
-/** A look that takes longer has seen that a disk is slow. */
-const SLOW_LOOK_MS = 6_000;
-/** What a busy machine may need for one otherwise. */
-const LOOK_MS_MAX = 60_000;
-const LOOK_STEP_MS = 20;
-/** Where the file system itself keeps what it finds: no node looks there. */
-const APART = 'lost+found';
+/** The number of synced writes in one disk probe. */
+const WRITES_PER_PROBE = 5;
+/** A probe that takes longer than this proves that the disk is slow. */
+const SLOW_PROBE_MS = 6_000;
+/** Time limit for all other probes, generous enough for a busy machine. */
+const PROBE_MS_MAX = 60_000;
+const PROBE_INTERVAL_MS = 20;
+/** The directory for probe files. It belongs to the file system, so nodes do not read it. */
+const PROBE_DIR = 'lost+found';
 
 /**
- * Finds the control group of a container, whatever the engine's machine calls it and whichever version it has.
- * It is the writes of the node that are slowed down, and not those of others.
+ * A shell function that finds a container's cgroup under any name, for cgroup v1 or v2. Throttling
+ * by cgroup slows down only the node's own writes.
  */
-const GROUPS = `
+const FIND_CGROUP_SCRIPT = `
 group() {
   if [ ! -d /groups ]; then
     mkdir /groups
@@ -36,101 +44,121 @@ group() {
 }
 `;
 
-/** Faults of the disks that a keeper has made for the nodes of a cluster. */
-export class KeptDisks implements DiskControl {
-  readonly #keeper: DiskKeeper;
-  readonly #pods: Pods;
-  readonly #inForce = new Set<AsyncDisposable>();
+/** Gives each node its own disk, into which faults can be injected. */
+export const DISKS_FEATURE: PodFeature = {
+  capabilities: ['disks', 'damage'],
+  async open(context) {
+    const manager = await DiskKeeper.open(context);
+    return {
+      controls: async (pods) => ({
+        disks: new KeptDisks(manager, pods),
+        files: fileControl(manager),
+      }),
+      // The devices disappear with the manager's container, which is removed by its run labels.
+      [Symbol.asyncDispose]: async () => {},
+    };
+  },
+};
 
-  constructor(keeper: DiskKeeper, pods: Pods) {
-    this.#keeper = keeper;
+/** Injects faults into the disks that a `DiskManager` created. */
+export class KeptDisks implements DiskControl {
+  readonly #manager: DiskKeeper;
+  readonly #pods: Pods;
+  readonly #activeFaults = new Set<AsyncDisposable>();
+
+  constructor(manager: DiskKeeper, pods: Pods) {
+    this.#manager = manager;
     this.#pods = pods;
   }
 
   async trouble(nodes: readonly NodeId[], trouble: DiskTrouble): Promise<DiskFault> {
-    const looks: DiskLook[] = [];
+    const observations: DiskLook[] = [];
     await using healing = new AsyncDisposableStack();
-    // Who cannot write has to end; a slow disk is no reason to.
-    const excuses: Excuses = trouble.type === 'slow' ? new Map() : this.#excusesOf(nodes, healing);
+    // A node may exit when it cannot write, but not when its disk is only slow.
+    const allowances: ExitAllowances =
+      trouble.type === 'slow' ? new Map() : this.#allowExits(nodes, healing);
     healing.defer(async () => {
       await this.#heal(nodes, trouble);
-      await this.#startAgain(nodes, excuses);
-      looks.push(...(await this.#look(nodes, { isHealed: true, limitMs: LOOK_MS_MAX })));
+      await this.#restart(nodes, allowances);
+      observations.push(...(await this.#probe(nodes, { isHealed: true, limitMs: PROBE_MS_MAX })));
     });
-    await this.#keeper.run(nodes.map((node) => `mounted ${node}`).join('\n'));
-    for (const node of nodes) await this.#begin(node, trouble);
-    const limitMs = trouble.type === 'slow' ? SLOW_LOOK_MS : LOOK_MS_MAX;
-    const seen = await this.#look(nodes, { isHealed: false, limitMs });
-    looks.push(...seen);
-    const spared = seen.find(({ error }) => (error === null) !== (trouble.type === 'slow'));
-    if (spared !== undefined) {
-      const what = spared.error === null ? 'writes go through' : `writes fail: ${spared.error}`;
-      throw new Error(`the disk of ${spared.node} is not ${trouble.type}: ${what}`);
+    await this.#manager.run(nodes.map((node) => `mounted ${node}`).join('\n'));
+    for (const node of nodes) await this.#inject(node, trouble);
+    const limitMs = trouble.type === 'slow' ? SLOW_PROBE_MS : PROBE_MS_MAX;
+    const seen = await this.#probe(nodes, { isHealed: false, limitMs });
+    observations.push(...seen);
+    const unaffected = seen.find(({ error }) => (error === null) !== (trouble.type === 'slow'));
+    if (unaffected !== undefined) {
+      const what =
+        unaffected.error === null ? 'writes succeed' : `writes fail: ${unaffected.error}`;
+      throw new Error(
+        `the ${trouble.type} disk fault on ${unaffected.node} did not take effect: ${what}`,
+      );
     }
-    return this.#fault(looks, healing.move());
+    return this.#fault(observations, healing.move());
   }
 
   async failPower(nodes: readonly NodeId[]): Promise<DiskFault> {
     const { processes } = this.#pods;
     await using healing = new AsyncDisposableStack();
-    const excuses = this.#excusesOf(nodes, healing);
-    const looks: DiskLook[] = [];
+    const allowances = this.#allowExits(nodes, healing);
+    const observations: DiskLook[] = [];
     healing.defer(async () => {
-      await this.#startAgain(nodes, excuses);
-      for (const node of nodes) looks.push(await this.#afterwards(node));
+      await this.#restart(nodes, allowances);
+      for (const node of nodes) observations.push(await this.#checkMarkerFiles(node));
     });
-    // Two files tell a power failure from a mere crash: this one is kept by it.
+    // Two marker files distinguish a power failure from a crash. The synced file must survive.
     const synced = (node: NodeId): string => `mounted ${node}
-/usr/sbin/xfs_io -f -c 'pwrite -q 0 4096' -c fsync /mnt/${node}/${APART}/synced`;
-    await this.#keeper.run(nodes.map(synced).join('\n'));
-    // One moment for all: nobody goes on while the next one fails.
+/usr/sbin/xfs_io -f -c 'pwrite -q 0 4096' -c fsync /mnt/${node}/${PROBE_DIR}/synced`;
+    await this.#manager.run(nodes.map(synced).join('\n'));
+    // Pause all nodes first, so that they lose power at the same moment.
     const running = nodes.filter((node) => processes.pid(node) !== undefined);
     await allEnded(running.map((node) => processes.pause(node)));
-    // SAFETY: without its log the file system forgets what no sync has asked for, and writes nothing more.
-    // Killed before, a node would have all written by the unmount that follows.
+    // SAFETY: a shutdown without a journal flush drops unsynced data and blocks further writes. If
+    // the node were killed first, the following unmount would flush all of its data.
     const fail = (node: NodeId): string => `/usr/sbin/xfs_io -x -c shutdown /mnt/${node}`;
-    // The other one is lost for certain: nobody is left whose sync could take it along.
-    const unsynced = (node: NodeId): string => `echo 1 >/mnt/${node}/${APART}/unsynced`;
-    await this.#keeper.run([...nodes.map(unsynced), ...nodes.map(fail)].join('\n'));
+    // The unsynced file must be lost: all nodes are paused, so no other fsync can flush it.
+    const unsynced = (node: NodeId): string => `echo 1 >/mnt/${node}/${PROBE_DIR}/unsynced`;
+    await this.#manager.run([...nodes.map(unsynced), ...nodes.map(fail)].join('\n'));
     await allEnded(nodes.map((node) => processes.kill(node)));
-    await this.#keeper.run(nodes.map((node) => `repaired ${node}`).join('\n'));
-    return this.#fault(looks, healing.move());
+    await this.#manager.run(nodes.map((node) => `repaired ${node}`).join('\n'));
+    return this.#fault(observations, healing.move());
   }
 
   async healAll(): Promise<void> {
-    await allEnded(Array.from(this.#inForce, async (fault) => fault[Symbol.asyncDispose]()));
+    await allEnded(Array.from(this.#activeFaults, async (fault) => fault[Symbol.asyncDispose]()));
   }
 
-  #fault(looks: readonly DiskLook[], healing: AsyncDisposableStack): DiskFault {
+  #fault(observations: readonly DiskLook[], healing: AsyncDisposableStack): DiskFault {
     let healed: Promise<void> | undefined;
     const fault: DiskFault = {
-      looks,
+      looks: observations,
       [Symbol.asyncDispose]: () => {
-        this.#inForce.delete(fault);
-        // A cluster that was stopped in order has no disks left to heal.
+        this.#activeFaults.delete(fault);
+        // A cluster that is shutting down has no disks left to heal.
         healed ??= this.#pods.isEnding ? Promise.resolve() : healing.disposeAsync();
         return healed;
       },
     };
-    this.#inForce.add(fault);
+    this.#activeFaults.add(fault);
     return fault;
   }
 
-  async #begin(node: NodeId, trouble: DiskTrouble): Promise<void> {
-    const place = `/mnt/${node}`;
+  async #inject(node: NodeId, trouble: DiskTrouble): Promise<void> {
+    const mount = `/mnt/${node}`;
     switch (trouble.type) {
       case 'full':
-        // What is asked for in one piece is had in part; what is left then, in smaller ones.
-        await this.#keeper.run(`
-sync -f ${place}
+        // A large allocation succeeds only in part; smaller allocations fill the remaining space.
+        await this.#manager.run(`
+sync -f ${mount}
 for size in 1G 1G 1M 64K 4K 4K; do
-  fallocate -l $size ${place}/${APART}/full-$size 2>/dev/null || true
+  fallocate -l $size ${mount}/${PROBE_DIR}/full-$size 2>/dev/null || true
 done
-until ! dd if=/dev/zero bs=4096 count=64 2>/dev/null >>${place}/${APART}/full; do :; done
-sync -f ${place}`);
+until ! dd if=/dev/zero bs=4096 count=64 2>/dev/null >>${mount}/${PROBE_DIR}/full; do :; done
+sync -f ${mount}`);
         return;
       case 'read-only':
-        await this.#keeper.run(`mount -o remount,abort ${place}`);
+        await this.#manager.run(`mount -o remount,abort ${mount}`);
         return;
       case 'slow':
         await this.#throttle(node, trouble.writesPerSecond);
@@ -144,20 +172,20 @@ sync -f ${place}`);
     switch (trouble.type) {
       case 'full':
         for (const node of nodes) {
-          await this.#keeper.run(
-            `mounted ${node}\nrm -f /mnt/${node}/${APART}/*\nunmounted ${node}`,
+          await this.#manager.run(
+            `mounted ${node}\nrm -f /mnt/${node}/${PROBE_DIR}/*\nunmounted ${node}`,
           );
         }
         return;
       case 'read-only':
-        // Only a fresh mount can be written to again.
+        // The file system becomes writable again only after a fresh mount.
         await allEnded(nodes.map((node) => this.#pods.processes.kill(node)));
-        await this.#keeper.run(nodes.map((node) => `repaired ${node}`).join('\n'));
+        await this.#manager.run(nodes.map((node) => `repaired ${node}`).join('\n'));
         return;
       case 'slow':
         for (const node of nodes) {
           await this.#throttle(node, undefined);
-          await this.#keeper.run(`unmounted ${node}`);
+          await this.#manager.run(`unmounted ${node}`);
         }
         return;
       default:
@@ -165,41 +193,41 @@ sync -f ${place}`);
     }
   }
 
-  /** @param writesPerSecond - undefined: as many as it can */
+  /** @param writesPerSecond - undefined removes the limit */
   async #throttle(node: NodeId, writesPerSecond: number | undefined): Promise<void> {
-    const device = this.#keeper.deviceNumber(node);
+    const device = this.#manager.deviceNumber(node);
     const { id } = this.#pods.pod(node).container;
-    // A node that is down has no group, and gets a new one without limits.
-    await this.#keeper.run(`${GROUPS}
+    // A stopped node has no cgroup, and its next cgroup starts without limits.
+    await this.#manager.run(`${FIND_CGROUP_SCRIPT}
 group=$(group ${id})
 if [ -z "$group" ]; then exit 0; fi
 if [ -e "$group/io.max" ]; then echo "${device} wiops=${writesPerSecond ?? 'max'}" >"$group/io.max"
 else echo "${device} ${writesPerSecond ?? 0}" >"$group/blkio.throttle.write_iops_device"; fi`);
   }
 
-  #excusesOf(nodes: readonly NodeId[], healing: AsyncDisposableStack): Excuses {
+  #allowExits(nodes: readonly NodeId[], healing: AsyncDisposableStack): ExitAllowances {
     return new Map(nodes.map((node) => [node, healing.use(this.#pods.excuseExits(node))]));
   }
 
-  /** Who was down and ends again has no excuse any more: its disk is whole, and it could not recover. */
-  async #startAgain(nodes: readonly NodeId[], excuses: Excuses): Promise<void> {
+  /** Restarts stopped nodes. Their disks are healed, so another exit counts as a crash. */
+  async #restart(nodes: readonly NodeId[], allowances: ExitAllowances): Promise<void> {
     const { processes } = this.#pods;
     const down = nodes.filter((node) => processes.pid(node) === undefined);
     await allEnded(
       down.map(async (node) => {
-        excuses.get(node)?.[Symbol.dispose]();
+        allowances.get(node)?.[Symbol.dispose]();
         await processes.start(node);
       }),
     );
   }
 
-  /** Tries what the node would try, and as one of its processes: what slows it down slows this down. */
-  async #look(
+  /** Probes each disk with synced writes from inside the node's cgroup, so throttling applies. */
+  async #probe(
     nodes: readonly NodeId[],
     { isHealed, limitMs }: { readonly isHealed: boolean; readonly limitMs: number },
-  ): Promise<readonly WriteLook[]> {
-    const words = Array.from(
-      { length: WRITES },
+  ): Promise<readonly WriteObservation[]> {
+    const args = Array.from(
+      { length: WRITES_PER_PROBE },
       (_, i) => `-c 'pwrite -q ${i * 4096} 4096' -c fsync`,
     );
     const begin = nodes.map((node) => {
@@ -207,39 +235,40 @@ else echo "${device} ${writesPerSecond ?? 0}" >"$group/blkio.throttle.write_iops
       return `mounted ${node}
 rm -f /tmp/look-${node}
 sh -c 'group=$1; [ -z "$group" ] || echo $$ >"$group/cgroup.procs"
-  read begun rest </proc/uptime
-  said=$(/usr/sbin/xfs_io -f ${words.join(' ').replaceAll("'", '"')} "$2" 2>&1)
+  read started rest </proc/uptime
+  output=$(/usr/sbin/xfs_io -f ${args.join(' ').replaceAll("'", '"')} "$2" 2>&1)
   read ended rest </proc/uptime
-  echo "$begun $ended" $said >/tmp/look.$3 && mv /tmp/look.$3 /tmp/look-$3
-' look "$(group ${id})" /mnt/${node}/${APART}/look ${node} </dev/null >/dev/null 2>&1 &`;
+  echo "$started $ended" $output >/tmp/look.$3 && mv /tmp/look.$3 /tmp/look-$3
+' look "$(group ${id})" /mnt/${node}/${PROBE_DIR}/look ${node} </dev/null >/dev/null 2>&1 &`;
     });
-    await this.#keeper.run(`${GROUPS}\n${begin.join('\n')}`);
+    await this.#manager.run(`${FIND_CGROUP_SCRIPT}\n${begin.join('\n')}`);
     const deadline = performance.now() + limitMs;
-    const looks = new Map<NodeId, WriteLook>();
-    while (looks.size < nodes.length && performance.now() < deadline) {
-      for (const node of nodes.filter((one) => !looks.has(one))) {
-        const said = await this.#keeper.run(`cat /tmp/look-${node} 2>/dev/null || true`);
-        const match = /^([\d.]+) ([\d.]+) ?(.*)\n/.exec(said);
+    const observations = new Map<NodeId, WriteObservation>();
+    while (observations.size < nodes.length && performance.now() < deadline) {
+      for (const node of nodes.filter((one) => !observations.has(one))) {
+        const output = await this.#manager.run(`cat /tmp/look-${node} 2>/dev/null || true`);
+        const match = /^([\d.]+) ([\d.]+) ?(.*)\n/.exec(output);
         if (match === null) continue;
         const tookNs = Math.round((Number(match[2]) - Number(match[1])) * SECOND);
-        looks.set(node, { type: 'write', node, isHealed, error: errorIn(match[3] ?? ''), tookNs });
+        const error = parseErrno(match[3] ?? '');
+        observations.set(node, { type: 'write', node, isHealed, error, tookNs });
       }
-      await sleep(LOOK_STEP_MS);
+      await sleep(PROBE_INTERVAL_MS);
     }
     if (isHealed) {
-      const clean = nodes.map((node) => `rm -f /mnt/${node}/${APART}/look\nunmounted ${node}`);
-      await this.#keeper.run(clean.join('\n'));
+      const clean = nodes.map((node) => `rm -f /mnt/${node}/${PROBE_DIR}/look\nunmounted ${node}`);
+      await this.#manager.run(clean.join('\n'));
     }
     const tookNs = limitMs * MILLISECOND;
     return nodes.map((node) => {
-      return looks.get(node) ?? { type: 'write', node, isHealed, error: null, tookNs };
+      return observations.get(node) ?? { type: 'write', node, isHealed, error: null, tookNs };
     });
   }
 
-  /** Which of the two files have outlived the power failure. */
-  async #afterwards(node: NodeId): Promise<DiskLook> {
-    const found = await this.#keeper.run(`mounted ${node}
-cd /mnt/${node}/${APART}
+  /** Reports which of the two marker files survived the power failure. */
+  async #checkMarkerFiles(node: NodeId): Promise<DiskLook> {
+    const found = await this.#manager.run(`mounted ${node}
+cd /mnt/${node}/${PROBE_DIR}
 for file in synced unsynced; do [ ! -s $file ] || echo "has $file"; done
 rm -f synced unsynced
 cd /
@@ -257,12 +286,53 @@ const ERRORS: readonly (readonly [text: string, code: string])[] = [
   ['No space left', 'ENOSPC'],
   ['Read-only file system', 'EROFS'],
   ['Input/output error', 'EIO'],
-  // What a file system says that has stopped half-way.
+  // A file system reports this error after it aborted in the middle of an update.
   ['Structure needs cleaning', 'EUCLEAN'],
 ];
 
-/** As the system calls say it; null for nothing. */
-function errorIn(text: string): string | null {
+/** Converts an error message to its errno name. Returns null for an empty message. */
+function parseErrno(text: string): string | null {
   if (text === '') return null;
-  return ERRORS.find(([words]) => text.includes(words))?.[1] ?? text;
+  return ERRORS.find(([args]) => text.includes(args))?.[1] ?? text;
+}
+
+/** Gives access to the files of stopped nodes, on disks that a `DiskManager` created. */
+function fileControl(manager: DiskKeeper): FileControl {
+  return {
+    async open(node) {
+      // The mount of a node that has just exited may still exist.
+      await manager.run(`released ${node}\nmounted ${node}`);
+      return openNodeFiles(manager, node);
+    },
+  };
+}
+
+function openNodeFiles(manager: DiskKeeper, node: NodeId): NodeFiles {
+  const mount = (path: string): string => shellQuote(`/mnt/${node}/${path}`);
+  const stash = (path: string): string => shellQuote(`/away/${node}/${path.replaceAll('/', '%')}`);
+  return {
+    async list() {
+      const found = await manager.run(`cd /mnt/${node}\nfind . -type f -exec stat -c '%s %n' {} +`);
+      return [...found.matchAll(/^(\d+) \.\/(.+)$/gm)].map(([, bytes, path = '']) => {
+        return { path, bytes: Number(bytes) };
+      });
+    },
+    async read(path, at, length) {
+      const part = `iflag=skip_bytes,count_bytes skip=${at} count=${length}`;
+      const text = await manager.run(`dd if=${mount(path)} bs=65536 ${part} 2>/dev/null | base64`);
+      return Buffer.from(text, 'base64');
+    },
+    async write(path, at, bytes) {
+      const octal = [...bytes].map((byte) => `\\${byte.toString(8).padStart(3, '0')}`).join('');
+      const part = `conv=notrunc,fsync oflag=seek_bytes seek=${at}`;
+      await manager.run(`printf '${octal}' | dd of=${mount(path)} ${part} 2>/dev/null`);
+    },
+    takeAway: async (path) => void (await manager.run(`mv ${mount(path)} ${stash(path)}`)),
+    putBack: async (path) => void (await manager.run(`mv ${stash(path)} ${mount(path)}`)),
+    [Symbol.asyncDispose]: async () => void (await manager.run(`released ${node}`)),
+  };
+}
+
+function shellQuote(text: string): string {
+  return `'${text.replaceAll("'", `'\\''`)}'`;
 }

@@ -2,31 +2,38 @@ import { PassThrough } from 'node:stream';
 import type Dockerode from 'dockerode';
 import { withTimeLimit } from '../local/time-limit.ts';
 
-/** Most scripts take milliseconds; on a machine that does much else they may take a thousand times that. */
-const ANSWER_LIMIT_MS = 60_000;
+/** Most scripts take milliseconds, but can be a thousand times slower on a busy machine. */
+const RESPONSE_LIMIT_MS = 60_000;
 
-/** A script in a pod failed. */
-export class ScriptFailure extends Error {
-  override readonly name = 'ScriptFailure';
-  readonly code: number;
+/** Stdin closes when the harness detaches, which ends a process that reads it. */
+export const OPEN_STDIN = {
+  OpenStdin: true,
+  StdinOnce: true,
+  AttachStdin: true,
+  AttachStdout: true,
+  AttachStderr: true,
+  Tty: false,
+} as const;
 
-  constructor(code: number, output: string) {
-    super(`${output.trim() === '' ? 'no word' : output.trim().slice(0, 400)} (exit ${code})`);
-    this.code = code;
-  }
-}
+export const ATTACH_STDIO = {
+  stream: true,
+  stdin: true,
+  stdout: true,
+  stderr: true,
+  hijack: true,
+} as const;
 
 /**
- * The shell that a holder container runs, with its standard input and output in our hands: one round trip
- * takes two milliseconds, where an `exec` of the engine takes fifty. When this process is gone, whatever
- * ended it, the shell reads the end of its input, and the container ends with it.
+ * The shell of a pause container, driven through its stdin and stdout. A round trip takes 2 ms,
+ * compared with 50 ms for `docker exec`. When this process dies, stdin closes and the container
+ * exits.
  */
 export class HolderShell {
   readonly #stream: NodeJS.ReadWriteStream;
   #output = '';
   #ended: Error | undefined;
-  /** One script at a time: the last one, settled or not. */
-  #turn: Promise<unknown> = Promise.resolve();
+  /** The most recently queued script. Scripts run one at a time. */
+  #queueTail: Promise<unknown> = Promise.resolve();
   #onOutput: () => void = () => {};
   #count = 0;
 
@@ -39,7 +46,7 @@ export class HolderShell {
     });
     docker.modem.demuxStream(stream, out, out);
     const end = (error?: Error): void => {
-      this.#ended ??= error ?? new Error('the shell of the pod has ended');
+      this.#ended ??= error ?? new Error("the pod's shell exited");
       this.#onOutput();
     };
     stream.on('error', end);
@@ -47,50 +54,40 @@ export class HolderShell {
     stream.on('close', () => end());
   }
 
-  /** @param container - created with an open standard input, and not yet started */
+  /** @param container - a container with an open stdin that has not been started yet */
   static async attach(docker: Dockerode, container: Dockerode.Container): Promise<HolderShell> {
-    const stream = await container.attach({
-      stream: true,
-      stdin: true,
-      stdout: true,
-      stderr: true,
-      hijack: true,
-    });
+    const stream = await container.attach({ ...ATTACH_STDIO });
     return new HolderShell(docker, stream);
   }
 
   /**
-   * Runs a script of `sh`, after those that were asked for before.
+   * Queues a `sh` script and returns its combined stdout and stderr.
    *
-   * @param limitMs - what it may take, from when its turn has come
-   * @returns what it wrote, errors included
-   * @throws ScriptFailure when it does not end with 0
+   * @param limitMs - the timeout, excluding time in the queue
+   * @throws when the exit code is not 0
    */
-  run(script: string, limitMs: number = ANSWER_LIMIT_MS): Promise<string> {
-    const turn = this.#turn.then(() => this.#run(script, limitMs));
-    this.#turn = turn.catch(() => {});
+  run(script: string, limitMs: number = RESPONSE_LIMIT_MS): Promise<string> {
+    const turn = this.#queueTail.then(() => this.#run(script, limitMs));
+    this.#queueTail = turn.catch(() => {});
     return turn;
   }
 
   async #run(script: string, limitMs: number): Promise<string> {
-    // Its own word at the end of each answer: what a script writes cannot be taken for it.
+    // A random marker ends each response, so script output cannot be mistaken for the end.
     const mark = `gong-${++this.#count}-${Math.random().toString(36).slice(2)}`;
     const done = new RegExp(`^([^]*)${mark} (\\d+)\\n`);
-    const answer = Promise.withResolvers<RegExpExecArray>();
+    const response = Promise.withResolvers<RegExpExecArray>();
     this.#onOutput = () => {
       const match = done.exec(this.#output);
-      if (match !== null) answer.resolve(match);
-      else if (this.#ended !== undefined) answer.reject(this.#ended);
+      if (match !== null) response.resolve(match);
+      else if (this.#ended !== undefined) response.reject(this.#ended);
     };
     this.#stream.write(`{\n${script}\n} 2>&1 </dev/null\necho "${mark} $?"\n`);
     this.#onOutput();
-    const [all, output = '', code] = await withTimeLimit(
-      answer.promise,
-      limitMs,
-      'the shell of the pod did not answer',
-    );
+    const what = "the pod's shell did not respond";
+    const [all, output = '', code] = await withTimeLimit(response.promise, limitMs, what);
     this.#output = this.#output.slice(all.length);
-    if (code !== '0') throw new ScriptFailure(Number(code), output);
-    return output;
+    if (code === '0') return output;
+    throw new Error(`${output.trim().slice(0, 400) || 'no output'} (exit ${code})`);
   }
 }

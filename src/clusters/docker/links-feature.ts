@@ -1,41 +1,42 @@
 import type { NodeId } from '../../contracts/names.ts';
 import { allEnded } from '../../lib/all-ended.ts';
+import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { agentProgram, PodAgent } from './pod-agent.ts';
 import type { PodFeature, PodSite } from './pod-feature.ts';
 import { PodLinks } from './pod-links.ts';
 import type { Pods } from './pods.ts';
 
-/** Links between pods: cut, slowed, reset. Without it nodes talk to each other directly. */
+/** Network faults between pods. Without this feature, nodes connect to each other directly. */
 export const LINKS_FEATURE: PodFeature = {
   capabilities: ['links', 'loss', 'bandwidth'],
-  async open(site) {
+  async open(context) {
     const program = await agentProgram();
     return {
       async controls(pods) {
-        const agents = await startAgents(site, pods, program);
+        const agents = await startAgents(context, pods, program);
         const iptables = await findIptables(pods);
         return { links: (await PodLinks.open({ pods, agents, iptables })).control };
       },
-      // Agents and rules end with their pods.
+      // Agents and firewall rules are removed with their pods.
       [Symbol.asyncDispose]: async () => {},
     };
   },
 };
 
 async function startAgents(
-  site: PodSite,
+  context: PodSite,
   pods: Pods,
   program: string,
 ): Promise<ReadonlyMap<NodeId, PodAgent>> {
   const started = pods.nodes.map(async (node): Promise<[NodeId, PodAgent]> => {
-    return [node, await PodAgent.start(site, pods.pod(node), program)];
+    return [node, await PodAgent.start(context, pods.pod(node), program)];
   });
   return new Map(await allEnded(started));
 }
 
-/** What a pod needs of its kernel, in the words of each of the two programs. */
-const TRIAL = [
+/** Trial rules that use every iptables feature that pods need from the kernel. */
+const TRIAL_RULES = [
   '*nat',
   '-A OUTPUT -p tcp --dport 1 -m owner ! --uid-owner 1 -j REDIRECT --to-ports 1',
   '-D OUTPUT -p tcp --dport 1 -m owner ! --uid-owner 1 -j REDIRECT --to-ports 1',
@@ -48,9 +49,9 @@ const TRIAL = [
 ].join('\n');
 
 /**
- * Kernels have one of two interfaces for filters, or both.
+ * Returns the iptables variant (nft or legacy) that the Docker host's kernel supports.
  *
- * @throws UserError (`infrastructure`, GONG-E214) when the engine's kernel has neither
+ * @throws UserError (`infrastructure`, GONG-E214) when the kernel supports neither
  */
 async function findIptables(pods: Pods): Promise<string> {
   const [node] = pods.nodes;
@@ -59,17 +60,17 @@ async function findIptables(pods: Pods): Promise<string> {
   const failures: string[] = [];
   for (const program of ['xtables-nft-multi', 'xtables-legacy-multi']) {
     try {
-      await shell.run(`${program} iptables-restore --noflush <<'RULES'\n${TRIAL}RULES`);
+      await shell.run(`${program} iptables-restore --noflush <<'RULES'\n${TRIAL_RULES}RULES`);
       return program;
     } catch (error) {
-      failures.push(`${program}: ${error instanceof Error ? error.message : String(error)}`);
+      failures.push(`${program}: ${errorMessage(error)}`);
     }
   }
   throw new UserError({
     kind: 'infrastructure',
     code: 'GONG-E214',
-    what: 'the kernel of this Docker engine lets no pod filter its own packets',
+    what: "the Docker host's kernel does not support packet filtering in containers",
     why: failures.join('; '),
-    fix: 'leave what concerns links out of --nemesis (see gong nemeses), or use --cluster local',
+    fix: 'remove network faults from --nemesis (see gong nemeses), or use --cluster local',
   });
 }

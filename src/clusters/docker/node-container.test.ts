@@ -9,8 +9,8 @@ import { Pods } from './pods.ts';
 
 const n1 = nodeId('n1');
 
-/** A container of an engine that is not there; it ends when it is told to. */
-function scene() {
+/** Creates a node in a fake container whose exit the test controls. */
+function setUpContainer() {
   const directory = mkdtempSync(join(tmpdir(), 'gong-container-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   let output = new PassThrough();
@@ -28,7 +28,7 @@ function scene() {
     kill: async ({ signal }: { readonly signal: string }) => {
       if (!isRunning) throw Object.assign(new Error('it does not run'), { statusCode: 409 });
       end(signal === 'SIGKILL' ? 137 : 0);
-      tell();
+      reportExit();
     },
   };
   const modem = {
@@ -40,42 +40,42 @@ function scene() {
     isRunning = false;
     status = code;
   };
-  /** The engine says that it has ended. */
-  const tell = (): void => {
+  /** Makes the fake engine report the exit. */
+  const reportExit = (): void => {
     output.end();
     exited.resolve({ StatusCode: status });
   };
-  const parts = { node: n1, logFile: join(directory, 'n1.log'), docker: { modem }, container };
+  const options = { node: n1, logFile: join(directory, 'n1.log'), docker: { modem }, container };
   const node = new NodeContainer({
-    ...parts,
+    ...options,
     onExit: (exit: NodeExit) => exits.push(exit),
   } as unknown as NodeContainerParts);
-  return { node, exits, say: (text: string) => output.write(text), end, tell };
+  return { node, exits, writeLog: (text: string) => output.write(text), end, tell: reportExit };
 }
 
-test('a node in a container that ends by itself is told with all that it said last', async () => {
-  const { node, exits, say, end, tell } = scene();
+test("an unexpected container exit is reported with the node's last log lines", async () => {
+  const { node, exits, writeLog, end, tell: reportExit } = setUpContainer();
   await node.start();
-  say('ready\npanic: no such page\n');
+  writeLog('ready\npanic: no such page\n');
   end(2);
-  tell();
+  reportExit();
   await expect.poll(() => exits).toHaveLength(1);
   const lastLines = ['ready', 'panic: no such page'];
   expect(exits).toEqual([{ node: n1, code: 2, signal: null, isExpected: false, lastLines }]);
   await node.start();
   end(139);
-  tell();
+  reportExit();
   await expect.poll(() => exits).toHaveLength(2);
   expect(exits[1]).toMatchObject({ signal: 'SIGSEGV', lastLines: [] });
 });
 
-test('one that has ended a moment before it is asked to has crashed; one that was asked has not', async () => {
-  const { node, exits, end, tell } = scene();
+test('a container exit just before a stop request is a crash, but an exit after it is not', async () => {
+  const { node, exits, end, tell: reportExit } = setUpContainer();
   await node.start();
   end(3);
   const stopped = node.stop(30_000);
-  // The engine is late to tell.
-  setImmediate(tell);
+  // The engine reports the exit late.
+  setImmediate(reportExit);
   await stopped;
   expect(exits).toMatchObject([{ code: 3, isExpected: false }]);
   await node.start();
@@ -83,13 +83,13 @@ test('one that has ended a moment before it is asked to has crashed; one that wa
   expect(exits[1]).toMatchObject({ code: 0, isExpected: true });
 });
 
-test('a crash in the last moment of a cluster is told; a container that was removed is none', async () => {
+test('a crash during cluster shutdown is reported, but a removed container is not', async () => {
   const pods = new Pods([n1]);
-  const told: unknown[] = [];
-  pods.onUnexpectedExit((exit) => told.push(exit));
+  const reported: unknown[] = [];
+  pods.onUnexpectedExit((exit) => reported.push(exit));
   await pods.stopAll();
   const exit = { node: n1, signal: null, isExpected: false, lastLines: [] };
   pods.hasExited({ ...exit, code: null });
   pods.hasExited({ ...exit, code: 3 });
-  expect(told).toEqual([{ node: n1, code: 3, signal: null, lastLines: [] }]);
+  expect(reported).toEqual([{ node: n1, code: 3, signal: null, lastLines: [] }]);
 });

@@ -6,173 +6,180 @@ import { assert } from '../../lib/assert.ts';
 import { lastLines, lengthOf } from '../../lib/log-tail.ts';
 import { withTimeLimit } from '../local/time-limit.ts';
 import { freeze } from './freeze.ts';
+import { ATTACH_STDIO } from './holder-shell.ts';
 
-/** How long the engine may take to end a container after SIGKILL, on a machine that does much else. */
+/** Time limit for a container to exit after SIGKILL, generous enough for a busy machine. */
 const KILL_LIMIT_MS = 60_000;
-/** What is still in the engine's hands of a dead node's output. */
+/** Time limit for the engine to deliver the remaining output of an exited node. */
 const LOG_LIMIT_MS = 2_000;
 
-/** How a node's process ended. */
 export interface NodeExit {
   readonly node: NodeId;
   readonly code: number | null;
   readonly signal: string | null;
-  /** True when a `kill` or a `stop` asked for it. */
+  /** True when `kill` or `stop` caused the exit. */
   readonly isExpected: boolean;
-  /** Of one that nobody asked for: what the node said last. */
+  /** The node's last log lines, if the exit was unexpected. */
   readonly lastLines: readonly string[];
 }
 
-/** One life of the process: from a start to its end. */
-interface Life {
+/** One incarnation of the node's process, from start to exit. */
+interface Incarnation {
   readonly pid: number;
-  /** Resolves when the process is gone, to whether it is known to have ended without SIGKILL. */
-  readonly gone: Promise<boolean>;
-  /** What was asked for: `kill` ends by SIGKILL and nothing else, `stop` may end anyhow. */
-  asked: 'nothing' | 'kill' | 'stop';
+  /** Resolves on exit, to true if the process is known to have exited without SIGKILL. */
+  readonly exit: Promise<boolean>;
+  /** The requested termination. After `kill` only SIGKILL is expected; after `stop`, any exit. */
+  requested: 'nothing' | 'kill' | 'stop';
   isPaused: boolean;
 }
 
 export interface NodeContainerParts {
   readonly node: NodeId;
   readonly docker: Dockerode;
-  /** Created, with an open standard input that closes with its first reader. */
+  /** A created container whose stdin closes when the first attached client disconnects. */
   readonly container: Dockerode.Container;
-  /** Its output is appended to it. */
+  /** The file to which the container's output is appended. */
   readonly logFile: string;
   readonly onExit: (exit: NodeExit) => void;
 }
 
 /**
- * The container in which a node runs, and nothing else. Its standard input is in our hands: a node that
- * is launched to end with it ends when this process does. Whoever calls sees to the order of the calls.
+ * The container that runs a node's process. This process holds its stdin, so a node that watches
+ * stdin exits when the harness dies. The caller must serialize calls.
  */
 export class NodeContainer {
-  readonly #parts: NodeContainerParts;
-  #life: Life | undefined;
+  readonly #options: NodeContainerParts;
+  #incarnation: Incarnation | undefined;
 
-  constructor(parts: NodeContainerParts) {
-    this.#parts = parts;
+  constructor(options: NodeContainerParts) {
+    this.#options = options;
   }
 
-  /** As the engine's machine knows it; inside of the container it has another one. */
+  /** The pid on the Docker host, which differs from the pid inside the container. */
   get pid(): number | undefined {
-    return this.#life?.pid;
+    return this.#incarnation?.pid;
   }
 
-  /** Resolves when the process runs; its data are those of its last life. */
+  /** Resolves when the process is running. The data of the previous incarnation is retained. */
   async start(): Promise<void> {
-    const { node, container, logFile } = this.#parts;
-    assert(this.#life === undefined, `${node} runs already`);
-    const saidBefore = lengthOf(logFile);
+    const { node, container, logFile } = this.#options;
+    assert(this.#incarnation === undefined, `${node} is already running`);
+    const logOffset = lengthOf(logFile);
     const log = await this.#openLog();
     await container.start();
     const { State } = await container.inspect();
     const exited = Promise.withResolvers<boolean>();
-    const life: Life = { pid: State.Pid, gone: exited.promise, asked: 'nothing', isPaused: false };
-    this.#life = life;
-    const end = (status: number | undefined): void => {
-      this.#life = undefined;
-      const signal = status === undefined ? null : signalOf(status);
-      const code = signal === null ? (status ?? null) : null;
-      // A node that crashed just before it was killed has crashed: nobody asked for that.
-      const isExpected = life.asked === 'stop' || (life.asked === 'kill' && signal === 'SIGKILL');
-      exited.resolve(status !== undefined && signal !== 'SIGKILL');
-      const said = isExpected ? [] : lastLines(logFile, saidBefore);
-      this.#parts.onExit({ node, code, signal, isExpected, lastLines: said });
+    const incarnation: Incarnation = {
+      pid: State.Pid,
+      exit: exited.promise,
+      requested: 'nothing',
+      isPaused: false,
     };
-    // It has ended already, or will: the engine answers then.
+    this.#incarnation = incarnation;
+    const end = (status: number | undefined): void => {
+      this.#incarnation = undefined;
+      const signal = status === undefined ? null : signalFromExitCode(status);
+      const code = signal === null ? (status ?? null) : null;
+      // A node that crashed just before it was killed still counts as crashed.
+      const isExpected =
+        incarnation.requested === 'stop' ||
+        (incarnation.requested === 'kill' && signal === 'SIGKILL');
+      exited.resolve(status !== undefined && signal !== 'SIGKILL');
+      const lines = isExpected ? [] : lastLines(logFile, logOffset);
+      this.#options.onExit({ node, code, signal, isExpected, lastLines: lines });
+    };
+    // The engine responds when the container exits, or immediately if it already has.
     const ended: Promise<{ readonly StatusCode: number }> = container.wait();
     void ended.then(
       async ({ StatusCode }) => {
-        await withTimeLimit(log.ended, LOG_LIMIT_MS, 'the log did not end').catch(() => {});
+        await withTimeLimit(log.ended, LOG_LIMIT_MS, 'the log stream did not close').catch(
+          () => {},
+        );
         end(StatusCode);
       },
-      // The engine is gone, or the container was removed by others: nobody saw how the node ended.
+      // The engine stopped or the container was removed, so the exit status is unknown.
       () => end(undefined),
     );
   }
 
-  /** SIGKILL, also to one that is paused; resolves when the process is gone, at once when it is down. */
+  /** Sends SIGKILL, even to a paused node, and resolves when the process has exited. */
   async kill(): Promise<void> {
-    await this.#end('kill', 'SIGKILL', KILL_LIMIT_MS);
+    await this.#terminate('kill', 'SIGKILL', KILL_LIMIT_MS);
   }
 
   /**
-   * SIGTERM, and SIGKILL when it still runs after `graceMs`, or is paused and could not act on it.
+   * Sends SIGTERM, then SIGKILL after `graceMs`. A paused node gets SIGKILL immediately.
    *
-   * @returns whether it ended by itself
+   * @returns whether the node exited gracefully
    */
   async stop(graceMs: number): Promise<boolean> {
-    const life = this.#life;
-    if (life === undefined) return false;
-    if (!life.isPaused) {
+    const incarnation = this.#incarnation;
+    if (incarnation === undefined) return false;
+    if (!incarnation.isPaused) {
       try {
-        await this.#end('stop', 'SIGTERM', graceMs);
-        return await life.gone;
+        await this.#terminate('stop', 'SIGTERM', graceMs);
+        return await incarnation.exit;
       } catch {
-        // It does not listen; or it has ended, and the engine is late to tell.
+        // The node ignored SIGTERM, or the engine has not reported its exit yet.
       }
     }
-    await this.#end('stop', 'SIGKILL', KILL_LIMIT_MS);
-    return life.gone;
+    await this.#terminate('stop', 'SIGKILL', KILL_LIMIT_MS);
+    return incarnation.exit;
   }
 
-  /** Freezes all of its processes. @throws when the node is down */
+  /** Freezes all processes of the node. @throws when the node is down */
   async pause(): Promise<void> {
-    const life = this.#life;
-    if (life === undefined) throw new Error(`${this.#parts.node} is down`);
-    if (life.isPaused) return;
-    await freeze(this.#parts.container);
-    life.isPaused = true;
+    const incarnation = this.#incarnation;
+    if (incarnation === undefined) throw new Error(`${this.#options.node} is down`);
+    if (incarnation.isPaused) return;
+    await freeze(this.#options.container);
+    incarnation.isPaused = true;
   }
 
-  /** Does nothing to one that runs or is down. */
+  /** Has no effect unless the node is paused. */
   async resume(): Promise<void> {
-    const life = this.#life;
-    if (life?.isPaused !== true) return;
-    await this.#parts.container.unpause();
-    life.isPaused = false;
+    const incarnation = this.#incarnation;
+    if (incarnation?.isPaused !== true) return;
+    await this.#options.container.unpause();
+    incarnation.isPaused = false;
   }
 
-  async #end(asked: 'kill' | 'stop', signal: NodeJS.Signals, limitMs: number): Promise<void> {
-    const { node, container } = this.#parts;
-    const life = this.#life;
-    if (life === undefined) return;
-    const askedBefore = life.asked;
-    if (askedBefore === 'nothing') life.asked = asked;
+  async #terminate(
+    requested: 'kill' | 'stop',
+    signal: NodeJS.Signals,
+    limitMs: number,
+  ): Promise<void> {
+    const { node, container } = this.#options;
+    const incarnation = this.#incarnation;
+    if (incarnation === undefined) return;
+    const requestedBefore = incarnation.requested;
+    if (requestedBefore === 'nothing') incarnation.requested = requested;
     try {
       await container.kill({ signal });
     } catch (error) {
-      // It has just ended: then `gone` comes, and nobody asked for that.
+      // The process exited before the signal arrived, so the exit is unexpected.
       if (!isNotRunning(error)) throw error;
-      life.asked = askedBefore;
+      incarnation.requested = requestedBefore;
     }
-    await withTimeLimit(life.gone, limitMs, `${node} did not end after ${signal}`);
+    await withTimeLimit(incarnation.exit, limitMs, `${node} did not exit after ${signal}`);
   }
 
-  /** To be called before the start, so that no output is missed. `ended` resolves when there is no more. */
+  /** Call this before the start, so that no output is lost. `ended` resolves at end of output. */
   async #openLog(): Promise<{ readonly ended: Promise<void> }> {
-    const { docker, container, logFile } = this.#parts;
-    const stream = await container.attach({
-      stream: true,
-      stdin: true,
-      stdout: true,
-      stderr: true,
-      hijack: true,
-    });
+    const { docker, container, logFile } = this.#options;
+    const stream = await container.attach({ ...ATTACH_STDIO });
     const file = createWriteStream(logFile, { flags: 'a' });
-    // A log that cannot be written is no reason to end a node; the run's own files tell of a full disk.
+    // A log write error must not stop the node. The run's other files will report a full disk.
     file.on('error', () => {});
     docker.modem.demuxStream(stream, file, file);
-    // Once all of it can be read. Its callback comes after an error, too.
+    // Resolves when the log is flushed. The callback also runs after an error.
     const end = (): Promise<void> => new Promise((resolve) => file.end(() => resolve()));
     return { ended: finished(stream, { writable: false }).then(end, end) };
   }
 }
 
-/** 128 and its number is how the engine tells that a signal ended a process. */
-function signalOf(code: number): string | null {
+/** The engine reports death by a signal as exit code 128 plus the signal number. */
+function signalFromExitCode(code: number): string | null {
   return SIGNALS.get(code - 128) ?? null;
 }
 

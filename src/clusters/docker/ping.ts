@@ -4,24 +4,24 @@ import https from 'node:https';
 import path from 'node:path';
 import type { Place } from './places.ts';
 
-/** What came of asking at one place. */
+/** The result of pinging one possible engine location. */
 export interface Try {
-  readonly place: Place;
-  /** Undefined when an engine answered. */
+  readonly location: Place;
+  /** Undefined when an engine responded. */
   readonly error: string | undefined;
-  /** Something listens there, whatever it is. */
+  /** True when any server accepted the connection, even if it is not Docker. */
   readonly isTaken: boolean;
-  /** The newest that it speaks: `1.41`; undefined when no engine answered. */
+  /** The engine's newest API version, such as `1.41`. Undefined when no engine responded. */
   readonly apiVersion: string | undefined;
 }
 
 /**
- * A ping is answered within 300 ms even where ten processes want each core. But now and then a whole machine
- * stands still for a second or two, and an engine that is there must not be taken for none.
+ * A ping takes under 300 ms even with ten processes per core, but a whole machine can stall for
+ * seconds, and a running engine must not be reported as missing.
  */
 const PING_MS_MAX = 10_000;
 
-/** How to connect to a place: for Node, and for the engine's client. */
+/** Connection options that both `node:http` and Dockerode accept. */
 export interface Connection {
   readonly socketPath?: string;
   readonly host?: string;
@@ -32,9 +32,9 @@ export interface Connection {
   readonly key?: Buffer;
 }
 
-export function connectionTo(place: Place): Connection {
-  if ('path' in place) return { socketPath: place.path, protocol: 'http' };
-  const { host, port, certificates } = place;
+export function connectionTo(location: Place): Connection {
+  if ('path' in location) return { socketPath: location.path, protocol: 'http' };
+  const { host, port, certificates } = location;
   if (certificates === undefined) return { host, port, protocol: 'http' };
   const files = (['ca', 'cert', 'key'] as const).flatMap((name) => {
     const file = path.join(certificates, `${name}.pem`);
@@ -43,27 +43,28 @@ export function connectionTo(place: Place): Connection {
   return { host, port, protocol: 'https', ...Object.fromEntries(files) };
 }
 
-/** Asks for the answer that an engine gives before all others, the only one whose version need not be named. */
-export async function ping(place: Place): Promise<Try> {
+/** Requests `/_ping`, the only Docker endpoint that needs no API version. */
+export async function ping(location: Place): Promise<Try> {
   const { promise, resolve } = Promise.withResolvers<Try>();
-  const { protocol, ...connection } = connectionTo(place);
+  const { protocol, ...connection } = connectionTo(location);
   let isTaken = false;
-  const fail = (error: string): void => resolve({ place, error, isTaken, apiVersion: undefined });
+  const fail = (error: string): void =>
+    resolve({ location, error, isTaken, apiVersion: undefined });
   const { request } = protocol === 'https' ? https : http;
-  const asked = request({ ...connection, path: '/_ping', agent: false }, (answer) => {
-    const apiVersion = answer.headers['api-version'];
-    if (answer.statusCode !== 200 || typeof apiVersion !== 'string') {
-      fail(`it is no Docker engine (${answer.statusCode} to a ping)`);
-    } else resolve({ place, error: undefined, isTaken, apiVersion });
+  const pingRequest = request({ ...connection, path: '/_ping', agent: false }, (response) => {
+    const apiVersion = response.headers['api-version'];
+    if (response.statusCode !== 200 || typeof apiVersion !== 'string') {
+      fail(`not a Docker engine (HTTP ${response.statusCode} in response to a ping)`);
+    } else resolve({ location, error: undefined, isTaken, apiVersion });
   });
-  asked.on('socket', (socket) => socket.on('connect', () => (isTaken = true)));
-  asked.on('error', (error: NodeJS.ErrnoException) => fail(error.code ?? error.message));
-  const timer = setTimeout(() => fail(`no answer within ${PING_MS_MAX / 1_000} s`), PING_MS_MAX);
-  asked.end();
+  pingRequest.on('socket', (socket) => socket.on('connect', () => (isTaken = true)));
+  pingRequest.on('error', (error: NodeJS.ErrnoException) => fail(error.code ?? error.message));
+  const timer = setTimeout(() => fail(`no response within ${PING_MS_MAX / 1_000} s`), PING_MS_MAX);
+  pingRequest.end();
   try {
     return await promise;
   } finally {
     clearTimeout(timer);
-    asked.destroy();
+    pingRequest.destroy();
   }
 }

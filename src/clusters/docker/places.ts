@@ -5,35 +5,34 @@ import path from 'node:path';
 import { UserError } from '../../lib/user-error.ts';
 import { isThisMachine } from './loopback.ts';
 
-/** Where an engine may listen. */
-export type Place = (SocketPlace | PortPlace) & {
-  /** Who names it: `context colima`. The usual places are named by nobody. */
+/** A socket or TCP address at which a Docker engine may listen. */
+export type Place = (SocketLocation | TcpLocation) & {
+  /** The configuration that names this location, such as `context colima`. Defaults have none. */
   readonly namedBy?: string;
 };
 
-interface SocketPlace {
+interface SocketLocation {
   readonly path: string;
 }
 
-interface PortPlace {
-  /** Without brackets: `::1`. */
+interface TcpLocation {
+  /** A host name or address. IPv6 addresses have no brackets: `::1`. */
   readonly host: string;
   readonly port: number;
-  /** Speaks TLS, with the `ca.pem`, `cert.pem` and `key.pem` that this directory has. */
+  /** If set, TLS is used with `ca.pem`, `cert.pem` and `key.pem` from this directory. */
   readonly certificates?: string | undefined;
 }
 
-/** Where none is named. */
-const PORT = '2375';
-/** Nobody speaks plainly there. */
+const DEFAULT_PORT = '2375';
+/** This port always implies TLS. */
 const TLS_PORT = '2376';
 
 /**
- * Where to look for an engine, the first one that answers is used. Who sets `DOCKER_HOST` wants that one or
- * none. Otherwise it is the one that testcontainers is set to use, or the command `docker`, and then whatever
- * runs here: what these name may be stopped, or long gone.
+ * Lists possible engine locations in order of preference. If `DOCKER_HOST` is set, it is the only
+ * one. Otherwise the testcontainers configuration and the Docker context come first, followed by
+ * the default sockets, because a configured engine may no longer be running.
  *
- * @throws UserError (`usage`, GONG-E204) when `DOCKER_HOST` cannot be understood
+ * @throws UserError (`usage`, GONG-E204) when `DOCKER_HOST` cannot be parsed
  * @see https://docs.docker.com/reference/cli/docker/#environment-variables
  */
 export async function placesOf(env: NodeJS.ProcessEnv): Promise<readonly Place[]> {
@@ -41,97 +40,97 @@ export async function placesOf(env: NodeJS.ProcessEnv): Promise<readonly Place[]
   if (named !== '') {
     const usesTls = (env['DOCKER_TLS_VERIFY'] ?? '') !== '';
     const certificates = env['DOCKER_CERT_PATH'] ?? configDirectory(env);
-    const place = placeNamed(named, { certificates, usesTls });
-    if (place === undefined) throw notUnderstood(named);
-    return [place];
+    const location = parseLocation(named, { certificates, usesTls });
+    if (location === undefined) throw unsupportedHostError(named);
+    return [location];
   }
-  const set = [...setForTestcontainers(), ...contextOf(env)];
-  const near: Place[] = [];
-  for (const place of set) {
-    // Nodes of an engine elsewhere are reached by nobody here, and there may be one here, too.
-    if ('path' in place || (await isThisMachine(place.host))) near.push(place);
+  const set = [...readTestcontainersLocations(), ...readContextLocations(env)];
+  const local: Place[] = [];
+  for (const location of set) {
+    // Skip remote engines: their nodes are unreachable, and a local engine may exist too.
+    if ('path' in location || (await isThisMachine(location.host))) local.push(location);
   }
-  const all = [...near, ...usualSockets(env).map((socket): Place => ({ path: socket }))];
+  const all = [...local, ...defaultSockets(env).map((socket): Place => ({ path: socket }))];
   const names = all.map(addressOf);
-  return all.filter((place, i) => names.indexOf(addressOf(place)) === i);
+  return all.filter((location, i) => names.indexOf(addressOf(location)) === i);
 }
 
-/** `/var/run/docker.sock`, `localhost:2375`. */
-export function addressOf(place: Place): string {
-  if ('path' in place) return place.path;
-  return `${place.host.includes(':') ? `[${place.host}]` : place.host}:${place.port}`;
+/** Formats a location as `/var/run/docker.sock` or `localhost:2375`. */
+export function addressOf(location: Place): string {
+  if ('path' in location) return location.path;
+  return `${location.host.includes(':') ? `[${location.host}]` : location.host}:${location.port}`;
 }
 
-/** For people: with who names it. */
-export function nameOf(place: Place): string {
-  const { namedBy } = place;
-  return namedBy === undefined ? addressOf(place) : `${addressOf(place)} (${namedBy})`;
+/** Formats a location for messages, with the configuration that names it. */
+export function nameOf(location: Place): string {
+  const { namedBy } = location;
+  return namedBy === undefined ? addressOf(location) : `${addressOf(location)} (${namedBy})`;
 }
 
-/** As the command `docker` understands it. */
-function placeNamed(
-  spelled: string,
+/** Parses an engine address in the same way as the `docker` command. */
+function parseLocation(
+  address: string,
   { certificates, usesTls }: { readonly certificates: string; readonly usesTls: boolean },
 ): Place | undefined {
-  // Not parsed: a path may hold what a URL may not.
-  const [, socket] = /^unix:\/\/(\/.*)$/.exec(spelled) ?? [];
+  // A socket path may contain characters that are invalid in a URL.
+  const [, socket] = /^unix:\/\/(\/.*)$/.exec(address) ?? [];
   if (socket !== undefined) return { path: socket };
-  // A URL leaves out the port that its protocol has anyway; `tcp` has none.
-  const url = URL.parse(spelled.replace(/^(?:https?:\/\/|(?!.*\/\/))/, 'tcp://'));
+  // URL parsing drops a scheme's default port. The `tcp` scheme has no default port.
+  const url = URL.parse(address.replace(/^(?:https?:\/\/|(?!.*\/\/))/, 'tcp://'));
   if (url?.protocol !== 'tcp:' || url.hostname === '') return undefined;
-  const isSecure = usesTls || spelled.startsWith('https:') || url.port === TLS_PORT;
+  const isSecure = usesTls || address.startsWith('https:') || url.port === TLS_PORT;
   return {
     host: url.hostname.replace(/^\[(.*)\]$/, '$1'),
-    port: Number(url.port === '' ? PORT : url.port),
+    port: Number(url.port === '' ? DEFAULT_PORT : url.port),
     ...(isSecure ? { certificates } : {}),
   };
 }
 
-function notUnderstood(dockerHost: string): UserError {
+function unsupportedHostError(dockerHost: string): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E204',
-    what: `DOCKER_HOST is ${dockerHost}, which Gong cannot reach`,
-    why: 'it knows unix:///PATH and tcp://HOST:PORT, and nodes are reached on the machine that runs them',
-    fix: 'run gong on that machine, or unset DOCKER_HOST to use the engine of this one',
+    what: `unsupported DOCKER_HOST: ${dockerHost}`,
+    why: 'Gong supports unix:///PATH and tcp://HOST:PORT, and must run on the Docker host',
+    fix: 'run gong on the Docker host, or unset DOCKER_HOST to use the local engine',
   });
 }
 
-/** What `~/.testcontainers.properties` names: Testcontainers Desktop writes it, and people do. */
-function setForTestcontainers(): readonly Place[] {
+/** Reads engine locations from `~/.testcontainers.properties`. */
+function readTestcontainersLocations(): readonly Place[] {
   const file = path.join(homedir(), '.testcontainers.properties');
-  const text = read(file) ?? '';
+  const text = tryReadFile(file) ?? '';
   const properties = new Map(
     Array.from(text.matchAll(/^[ \t]*([\w.]+)[ \t]*[=:][ \t]*(.*?)\s*$/gm), ([, name, value]) => [
       name,
-      // Java writes `tcp\://`.
+      // Java escapes colons in property files: `tcp\://`.
       (value ?? '').replaceAll(/\\([:=\\])/g, '$1'),
     ]),
   );
   return ['tc.host', 'docker.host'].flatMap((name) => {
-    const place = placeNamed(properties.get(name) ?? '', {
+    const location = parseLocation(properties.get(name) ?? '', {
       certificates: properties.get('docker.cert.path') ?? '',
       usesTls: ['1', 'true'].includes(properties.get('docker.tls.verify') ?? ''),
     });
-    return place === undefined ? [] : [{ ...place, namedBy: `${name} in ${file}` }];
+    return location === undefined ? [] : [{ ...location, namedBy: `${name} in ${file}` }];
   });
 }
 
-/** The context that the command `docker` uses: Docker Desktop, Colima, OrbStack, Rancher Desktop make one. */
-function contextOf(env: NodeJS.ProcessEnv): readonly Place[] {
+/** Reads the current Docker context. Docker Desktop, Colima, OrbStack and Rancher create one. */
+function readContextLocations(env: NodeJS.ProcessEnv): readonly Place[] {
   const directory = configDirectory(env);
-  const config = parsed(read(path.join(directory, 'config.json')));
-  const asked = env['DOCKER_CONTEXT'] ?? '';
-  const name = asked === '' ? text(config, 'currentContext') : asked;
+  const config = tryParseJson(tryReadFile(path.join(directory, 'config.json')));
+  const requested = env['DOCKER_CONTEXT'] ?? '';
+  const name = requested === '' ? text(config, 'currentContext') : requested;
   if (name === undefined || name === '' || name === 'default') return [];
   const id = createHash('sha256').update(name).digest('hex');
   const contexts = path.join(directory, 'contexts');
-  const meta = parsed(read(path.join(contexts, 'meta', id, 'meta.json')));
+  const meta = tryParseJson(tryReadFile(path.join(contexts, 'meta', id, 'meta.json')));
   const host = text(meta, 'Endpoints', 'docker', 'Host');
   const certificates = path.join(contexts, 'tls', id, 'docker');
   const usesTls = existsSync(certificates);
-  const place = host === undefined ? undefined : placeNamed(host, { certificates, usesTls });
-  return place === undefined ? [] : [{ ...place, namedBy: `context ${name}` }];
+  const location = host === undefined ? undefined : parseLocation(host, { certificates, usesTls });
+  return location === undefined ? [] : [{ ...location, namedBy: `context ${name}` }];
 }
 
 function configDirectory(env: NodeJS.ProcessEnv): string {
@@ -139,8 +138,8 @@ function configDirectory(env: NodeJS.ProcessEnv): string {
   return set === '' ? path.join(homedir(), '.docker') : set;
 }
 
-/** Where engines listen that were installed as their makers say. */
-function usualSockets(env: NodeJS.ProcessEnv): readonly string[] {
+/** Returns the socket paths of standard Docker, Colima, Rancher, OrbStack and Podman installs. */
+function defaultSockets(env: NodeJS.ProcessEnv): readonly string[] {
   const own = env['XDG_RUNTIME_DIR'] ?? `/run/user/${userInfo().uid}`;
   const isMac = process.platform === 'darwin';
   return [
@@ -159,8 +158,8 @@ function usualSockets(env: NodeJS.ProcessEnv): readonly string[] {
   ];
 }
 
-/** Undefined when it is not there, or not for us. */
-function read(file: string): string | undefined {
+/** Returns undefined when the file is missing or unreadable. */
+function tryReadFile(file: string): string | undefined {
   try {
     return readFileSync(file, 'utf8');
   } catch {
@@ -168,8 +167,8 @@ function read(file: string): string | undefined {
   }
 }
 
-/** A file that the command `docker` cannot read either names nothing. */
-function parsed(json: string | undefined): unknown {
+/** Returns undefined for invalid JSON, which the `docker` command cannot use either. */
+function tryParseJson(json: string | undefined): unknown {
   try {
     return JSON.parse(json ?? 'null');
   } catch {
@@ -177,7 +176,7 @@ function parsed(json: string | undefined): unknown {
   }
 }
 
-/** The text at a path of keys, if there is one. */
+/** Returns the string at a path of nested keys, if there is one. */
 function text(value: unknown, ...keys: readonly string[]): string | undefined {
   let at = value;
   for (const key of keys) {

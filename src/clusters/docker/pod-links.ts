@@ -1,66 +1,65 @@
-import type { LinkControl, LinkDelay, LinkTraffic } from '../../contracts/cluster.ts';
+import type { LinkControl, LinkTraffic } from '../../contracts/cluster.ts';
 import type { Link, NodeId } from '../../contracts/names.ts';
 import { assert, defined } from '../../lib/assert.ts';
+import type { LinkFault } from '../local/protocol.ts';
 import type { AgentRequest } from './agent-protocol.ts';
 import type { PodAgent } from './pod-agent.ts';
 import { firstRules, lostPackets, type Place, proxyPort, wireRules } from './wire-rules.ts';
 import { PEER_PORT } from './pod.ts';
 import type { Pods } from './pods.ts';
 
-/** A pod on the same machine answers in a fraction of a millisecond: whoever does not by then is cut off. */
+/** A local pod responds in under a millisecond, so no response in this time means it is cut off. */
 const SILENCE_MS = 25;
-/** How long a heal may take to be seen, on a machine that is busy. */
+/** Time limit for a healed link to accept connections on a busy machine. */
 const HEAL_LIMIT_MS = 10_000;
 
-/** A fault that acts on packets. */
-type WireFault =
+/** A fault that the kernel applies to packets. */
+type PacketFault =
   | { readonly type: 'cut'; readonly links: readonly Link[] }
   | { readonly type: 'lose'; readonly links: readonly Link[]; readonly probability: number };
 
-/** What only the agents do. */
-type ProxyFault =
-  | { readonly type: 'slow'; readonly delay: LinkDelay }
-  | { readonly type: 'throttle'; readonly bytesPerSecond: number }
-  | { readonly type: 'reset-every'; readonly everyNs: number };
+/** A fault that only the agents' proxies apply. */
+type ProxyFault = Exclude<LinkFault, { type: 'cut' }>;
 
 export interface PodLinksParts {
   readonly pods: Pods;
   readonly agents: ReadonlyMap<NodeId, PodAgent>;
-  /** The program in the tools image that speaks to this kernel. */
+  /** The iptables variant in the tools image that this kernel supports. */
   readonly iptables: string;
 }
 
 /**
- * The links between pods. A node's connections to the others run through the agent of its own pod. A cut
- * first has the agents hold all that is under way, then the kernel drop every packet that would cross, and
- * is verified by connections that must not come about; the heal goes the other way, and is verified by those
- * that must. So nothing crosses, whatever way it takes, and what was under way need not be sent again. Only
- * where an acknowledgement was still to come does TCP try again later, as behind any cut: a store that does
- * not give up such a connection stays away for longer than the cut.
+ * Controls the links between pods. A node's outgoing connections pass through its pod's agent.
+ *
+ * A cut first makes the agents hold data in flight, then makes the kernel drop all packets, and
+ * finally verifies that connections fail. A heal reverses the steps and verifies that connections
+ * succeed. So no traffic crosses by any route, and held data needs no retransmission. TCP backs off
+ * only where an acknowledgement was pending, as in a real partition; a store that keeps such a
+ * connection stays disconnected for longer than the cut.
  */
 export class PodLinks {
-  readonly #parts: PodLinksParts;
-  readonly #places: readonly Place[];
-  readonly #wireFaults = new Map<number, WireFault>();
-  /** Links that have ever lost packets: only of them are they counted. */
+  readonly #options: PodLinksParts;
+  readonly #addresses: readonly Place[];
+  readonly #packetFaults = new Map<number, PacketFault>();
+  /** Links that have ever had a packet loss fault. Lost packets are counted only for these. */
   readonly #lossy = new Set<string>();
   readonly #saving = new Map<NodeId, Promise<string>>();
   #nextFault = 1;
 
-  private constructor(parts: PodLinksParts) {
-    this.#parts = parts;
-    this.#places = parts.pods.nodes.map((node) => {
-      return { node, address: parts.pods.pod(node).address };
+  private constructor(options: PodLinksParts) {
+    this.#options = options;
+    this.#addresses = options.pods.nodes.map((node) => {
+      return { node, address: options.pods.pod(node).address };
     });
   }
 
-  /** To be called before any node runs: connections that exist already would go round the proxies. */
-  static async open(parts: PodLinksParts): Promise<PodLinks> {
-    const links = new PodLinks(parts);
-    await links.#everywhere(async (node) => {
+  /** Call this before any node starts, because existing connections would bypass the proxies. */
+  static async open(options: PodLinksParts): Promise<PodLinks> {
+    const links = new PodLinks(options);
+    await links.#forEachNode(async (node) => {
       await links.#agent(node).request({
         type: 'open',
-        links: links.#places.flatMap(({ node: to, address }, i) =>
+        links: links.#addresses.flatMap(({ node: to, address }, i) =>
           to === node
             ? []
             : [
@@ -74,27 +73,27 @@ export class PodLinks {
               ],
         ),
       });
-      await links.#restore(node, firstRules(node, links.#places));
+      await links.#restore(node, firstRules(node, links.#addresses));
     });
     await links.#verifyOpen(links.#all());
     return links;
   }
 
   readonly control: LinkControl = {
-    cut: (links) => this.#cut(this.#known(links)),
-    slow: (links, delay) => this.#atProxies(this.#known(links), { type: 'slow', delay }),
+    cut: (links) => this.#cut(this.#validate(links)),
+    slow: (links, delay) => this.#injectProxyFault(this.#validate(links), { type: 'slow', delay }),
     reset: async (links) => {
-      const counts = await this.#eachAgent(this.#known(links), (own) => {
+      const counts = await this.#eachAgent(this.#validate(links), (own) => {
         return { type: 'reset', links: own };
       });
       return counts.reduce((sum, count) => sum + count, 0);
     },
     resetEvery: (links, everyNs) => {
-      return this.#atProxies(this.#known(links), { type: 'reset-every', everyNs });
+      return this.#injectProxyFault(this.#validate(links), { type: 'reset-every', everyNs });
     },
-    lose: (links, probability) => this.#lose(this.#known(links), probability),
+    lose: (links, probability) => this.#lose(this.#validate(links), probability),
     throttle: (links, bytesPerSecond) => {
-      return this.#atProxies(this.#known(links), { type: 'throttle', bytesPerSecond });
+      return this.#injectProxyFault(this.#validate(links), { type: 'throttle', bytesPerSecond });
     },
     healAll: () => this.#healAll(),
     traffic: (link) => this.#traffic(link),
@@ -102,12 +101,12 @@ export class PodLinks {
 
   async #cut(links: readonly Link[]): Promise<AsyncDisposable> {
     const fault = this.#nextFault++;
-    const healing = this.#heal(() => this.#healWire(fault));
+    const healing = this.#heal(() => this.#healPacketFault(fault));
     try {
-      // First the agents: what the kernel has in its hands by then arrives, and nothing is sent in vain.
+      // Stop the agents first, so that packets already in the kernel still arrive.
       await this.#eachAgent(links, (own) => ({ type: 'cut', fault, links: own }));
-      this.#wireFaults.set(fault, { type: 'cut', links });
-      await this.#updateWire(links);
+      this.#packetFaults.set(fault, { type: 'cut', links });
+      await this.#updatePacketFilters(links);
       await this.#verifyCut(links);
     } catch (error) {
       await healing().catch(() => {});
@@ -116,31 +115,31 @@ export class PodLinks {
     return { [Symbol.asyncDispose]: healing };
   }
 
-  /** Once, whoever asks. A cluster that was stopped in order has no links left to heal. */
+  /** Makes a heal idempotent. A cluster that is shutting down has no links left to heal. */
   #heal(act: () => Promise<void>): () => Promise<void> {
     let done: Promise<void> | undefined;
-    return () => (done ??= this.#parts.pods.isEnding ? Promise.resolve() : act());
+    return () => (done ??= this.#options.pods.isEnding ? Promise.resolve() : act());
   }
 
-  /** The kernel first, so that what the agents let go meets an open way. */
-  async #healWire(fault: number): Promise<void> {
-    const links = this.#wireFaults.get(fault)?.links ?? [];
-    this.#wireFaults.delete(fault);
-    await this.#updateWire(links);
-    await this.#everywhere((node) => this.#agent(node).request({ type: 'heal', fault }));
+  /** Updates the kernel first, so that the data which the agents release is not dropped. */
+  async #healPacketFault(fault: number): Promise<void> {
+    const links = this.#packetFaults.get(fault)?.links ?? [];
+    this.#packetFaults.delete(fault);
+    await this.#updatePacketFilters(links);
+    await this.#forEachNode((node) => this.#agent(node).request({ type: 'heal', fault }));
     await this.#verifyOpen(links.filter((link) => !this.#isCut(link)));
   }
 
   async #lose(links: readonly Link[], probability: number): Promise<AsyncDisposable> {
     const fault = this.#nextFault++;
-    for (const link of links) this.#lossy.add(nameOf(link));
+    for (const link of links) this.#lossy.add(formatLink(link));
     const heal = this.#heal(async () => {
-      this.#wireFaults.delete(fault);
-      await this.#updateWire(links);
+      this.#packetFaults.delete(fault);
+      await this.#updatePacketFilters(links);
     });
-    this.#wireFaults.set(fault, { type: 'lose', links, probability });
+    this.#packetFaults.set(fault, { type: 'lose', links, probability });
     try {
-      await this.#updateWire(links);
+      await this.#updatePacketFilters(links);
     } catch (error) {
       await heal().catch(() => {});
       throw error;
@@ -148,10 +147,10 @@ export class PodLinks {
     return { [Symbol.asyncDispose]: heal };
   }
 
-  async #atProxies(links: readonly Link[], what: ProxyFault): Promise<AsyncDisposable> {
+  async #injectProxyFault(links: readonly Link[], what: ProxyFault): Promise<AsyncDisposable> {
     const fault = this.#nextFault++;
     const heal = this.#heal(async () => {
-      await this.#everywhere((node) => this.#agent(node).request({ type: 'heal', fault }));
+      await this.#forEachNode((node) => this.#agent(node).request({ type: 'heal', fault }));
     });
     try {
       await this.#eachAgent(links, (own) => ({ ...what, fault, links: own }));
@@ -163,81 +162,83 @@ export class PodLinks {
   }
 
   async #healAll(): Promise<void> {
-    const wasHurt = this.#wireFaults.size > 0;
-    this.#wireFaults.clear();
-    if (wasHurt) await this.#updateWire(this.#all());
-    await this.#everywhere((node) => this.#agent(node).request({ type: 'heal-all' }));
+    const hadPacketFaults = this.#packetFaults.size > 0;
+    this.#packetFaults.clear();
+    if (hadPacketFaults) await this.#updatePacketFilters(this.#all());
+    await this.#forEachNode((node) => this.#agent(node).request({ type: 'heal-all' }));
     await this.#verifyOpen(this.#all());
   }
 
   async #traffic(link: Link): Promise<LinkTraffic> {
-    const [{ from, to } = link] = this.#known([link]);
+    const [{ from, to } = link] = this.#validate([link]);
     const [traffic, lost] = await Promise.all([
       this.#agent(from).request({ type: 'traffic', link: { from, to } }),
-      this.#lossy.has(nameOf(link)) ? this.#lostPackets(link) : 0,
+      this.#lossy.has(formatLink(link)) ? this.#lostPackets(link) : 0,
     ]);
     return { ...traffic, lostPackets: lost };
   }
 
-  /** At both ends: packets of a link's connections go both ways. */
+  /** Sums the counters of both pods, because a link's packets travel in both directions. */
   async #lostPackets(link: Link): Promise<number> {
     const counted = await Promise.all(
       (['from', 'to'] as const).map(async (end) => {
-        return lostPackets(await this.#saved(link[end]), link, end);
+        return lostPackets(await this.#readRules(link[end]), link, end);
       }),
     );
     return counted.reduce((sum, count) => sum + count, 0);
   }
 
-  /** The rules of a pod with their counters, read once for all links that are asked about at one moment. */
-  #saved(node: NodeId): Promise<string> {
-    const asked = this.#saving.get(node);
-    if (asked !== undefined) return asked;
-    const { pods, iptables } = this.#parts;
+  /** Reads a pod's iptables rules and counters. Simultaneous callers share one read. */
+  #readRules(node: NodeId): Promise<string> {
+    const pending = this.#saving.get(node);
+    if (pending !== undefined) return pending;
+    const { pods, iptables } = this.#options;
     const saving = pods.pod(node).shell.run(`${iptables} iptables-save -c -t filter`);
     this.#saving.set(node, saving);
     queueMicrotask(() => this.#saving.delete(node));
     return saving;
   }
 
-  /** Every pod at which one of the links begins or ends learns the state of all. */
-  async #updateWire(links: readonly Link[]): Promise<void> {
+  /** Rewrites the complete packet filter of every pod at either end of the given links. */
+  async #updatePacketFilters(links: readonly Link[]): Promise<void> {
     const touched = new Set(links.flatMap(({ from, to }) => [from, to]));
-    // The state is read here, at once: whatever is asked for later comes later, and knows more.
+    // Read the state synchronously, so that a later update always has newer state.
     const wires = this.#all().map((link) => {
       return { ...link, isCut: this.#isCut(link), loss: this.#lossOf(link) };
     });
     await Promise.all(
-      [...touched].map((node) => this.#restore(node, wireRules(node, this.#places, wires))),
+      [...touched].map((node) => this.#restore(node, wireRules(node, this.#addresses, wires))),
     );
   }
 
   async #restore(node: NodeId, rules: string): Promise<void> {
-    const { pods, iptables } = this.#parts;
+    const { pods, iptables } = this.#options;
     await pods
       .pod(node)
       .shell.run(`${iptables} iptables-restore --noflush <<'RULES'\n${rules}RULES`);
   }
 
   async #verifyCut(links: readonly Link[]): Promise<void> {
-    const open = (await this.#reach(links, SILENCE_MS)).map(nameOf);
-    if (open.length > 0) throw new Error(`connections still come about: ${open.join(', ')}`);
+    const open = (await this.#reach(links, SILENCE_MS)).map(formatLink);
+    if (open.length > 0)
+      throw new Error(`these links are still open after the cut: ${open.join(', ')}`);
   }
 
   async #verifyOpen(links: readonly Link[]): Promise<void> {
-    const open = new Set((await this.#reach(links, HEAL_LIMIT_MS)).map(nameOf));
-    const shut = links.map(nameOf).filter((name) => !open.has(name));
-    if (shut.length > 0) throw new Error(`no connection comes about: ${shut.join(', ')}`);
+    const open = new Set((await this.#reach(links, HEAL_LIMIT_MS)).map(formatLink));
+    const shut = links.map(formatLink).filter((name) => !open.has(name));
+    if (shut.length > 0)
+      throw new Error(`these links do not accept connections: ${shut.join(', ')}`);
   }
 
-  /** Those of the links by which a connection can be made, seen by making one. */
+  /** Returns the links over which a test connection succeeds. */
   async #reach(links: readonly Link[], limitMs: number): Promise<readonly Link[]> {
-    const addressOf = (node: NodeId): string => this.#parts.pods.pod(node).address;
+    const addressOf = (node: NodeId): string => this.#options.pods.pod(node).address;
     const reached = await Promise.all(
       [...Map.groupBy(links, ({ from }) => from)].map(async ([from, own]) => {
         const hosts = own.map(({ to }) => addressOf(to));
-        const answering = await this.#agent(from).request({ type: 'reach', hosts, limitMs });
-        return own.filter(({ to }) => answering.includes(addressOf(to)));
+        const responding = await this.#agent(from).request({ type: 'reach', hosts, limitMs });
+        return own.filter(({ to }) => responding.includes(addressOf(to)));
       }),
     );
     return reached.flat();
@@ -255,43 +256,43 @@ export class PodLinks {
     return 1 - passed;
   }
 
-  #faultsOn({ from, to }: Link): readonly WireFault[] {
-    return [...this.#wireFaults.values()].filter(({ links }) =>
+  #faultsOn({ from, to }: Link): readonly PacketFault[] {
+    return [...this.#packetFaults.values()].filter(({ links }) =>
       links.some((link) => link.from === from && link.to === to),
     );
   }
 
-  #eachAgent<R extends AgentRequest>(links: readonly Link[], ask: (own: readonly Link[]) => R) {
+  #eachAgent<R extends AgentRequest>(links: readonly Link[], build: (own: readonly Link[]) => R) {
     return Promise.all(
       [...Map.groupBy(links, ({ from }) => from)].map(([from, own]) =>
-        this.#agent(from).request(ask(own)),
+        this.#agent(from).request(build(own)),
       ),
     );
   }
 
-  async #everywhere(act: (node: NodeId) => Promise<unknown>): Promise<void> {
-    await Promise.all(this.#places.map(({ node }) => act(node)));
+  async #forEachNode(act: (node: NodeId) => Promise<unknown>): Promise<void> {
+    await Promise.all(this.#addresses.map(({ node }) => act(node)));
   }
 
   #agent(node: NodeId): PodAgent {
-    return defined(this.#parts.agents.get(node), `there is no node ${node}`);
+    return defined(this.#options.agents.get(node), `unknown node ${node}`);
   }
 
   #all(): readonly Link[] {
-    const { nodes } = this.#parts.pods;
+    const { nodes } = this.#options.pods;
     return nodes.flatMap((from) =>
       nodes.filter((to) => to !== from).map((to): Link => ({ from, to })),
     );
   }
 
-  #known(links: readonly Link[]): readonly Link[] {
+  #validate(links: readonly Link[]): readonly Link[] {
     return links.map(({ from, to }) => {
       assert(from !== to, `a node has no link to itself: ${from}`);
-      return { from: this.#parts.pods.pod(from).node, to: this.#parts.pods.pod(to).node };
+      return { from: this.#options.pods.pod(from).node, to: this.#options.pods.pod(to).node };
     });
   }
 }
 
-function nameOf({ from, to }: Link): string {
+function formatLink({ from, to }: Link): string {
   return `${from}->${to}`;
 }

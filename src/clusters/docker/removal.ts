@@ -3,36 +3,33 @@ import { allEnded } from '../../lib/all-ended.ts';
 import type { Engine } from './engine.ts';
 import { LABEL } from './labels.ts';
 
-/** Two runs that begin at once both remove what a dead one has left; an engine under load takes its time. */
+/** Two runs may remove the same leftovers concurrently, and a loaded engine is slow. */
 const IN_USE_MS_MAX = 60_000;
-const ROUND_MS = 200;
+const RETRY_DELAY_MS = 200;
 
-/**
- * Removes every container, network and volume of a run, or sees somebody else do it. What is gone already is
- * no error.
- */
+/** Removes all containers, networks and volumes of a run. Tolerates concurrent removal. */
 export async function removeRun(engine: Engine, runId: string): Promise<void> {
   const deadline = performance.now() + IN_USE_MS_MAX;
   for (;;) {
     const inUse = await removeRound(engine, runId);
     if (inUse === undefined) return;
     if (performance.now() > deadline) throw inUse;
-    await sleep(ROUND_MS);
+    await sleep(RETRY_DELAY_MS);
   }
 }
 
-/** Containers first: what they use cannot go. @returns why something is still there, if anything is */
+/** Removes containers first, as they hold networks and volumes. Returns any in-use error. */
 async function removeRound({ docker }: Engine, runId: string): Promise<Error | undefined> {
   const filters = { label: [`${LABEL.run}=${runId}`] };
   const containers = await docker.listContainers({ all: true, filters });
-  const held = await each(containers, ({ Id }) =>
+  const held = await removeEach(containers, ({ Id }) =>
     docker.getContainer(Id).remove({ force: true, v: true }),
   );
   if (held !== undefined) return held;
   const networks = await docker.listNetworks({ filters });
-  const joined = await each(networks, async ({ Id }) => {
+  const joined = await removeEach(networks, async ({ Id }) => {
     const network = docker.getNetwork(Id);
-    // The container that Gong ran in outlives a Gong that was killed.
+    // If Gong ran in a container and was killed, that container is still connected.
     const { Containers: guests = {} } = await network.inspect();
     for (const Container of Object.keys(guests ?? {})) {
       await network.disconnect({ Container, Force: true });
@@ -41,11 +38,12 @@ async function removeRound({ docker }: Engine, runId: string): Promise<Error | u
   });
   const { Volumes: volumes } = await docker.listVolumes({ filters });
   return (
-    (await each(volumes, ({ Name }) => docker.getVolume(Name).remove({ force: true }))) ?? joined
+    (await removeEach(volumes, ({ Name }) => docker.getVolume(Name).remove({ force: true }))) ??
+    joined
   );
 }
 
-async function each<T>(
+async function removeEach<T>(
   all: readonly T[] | null,
   remove: (one: T) => Promise<unknown>,
 ): Promise<Error | undefined> {
@@ -54,9 +52,9 @@ async function each<T>(
       try {
         await remove(one);
       } catch (error) {
-        const status = statusOf(error);
+        const status = httpStatusOf(error);
         if (status === 404) return undefined;
-        // Somebody removes it just now, or what uses it.
+        // Another process is removing the resource, or the resource is still in use.
         if (error instanceof Error && (status === 409 || status === 403)) return error;
         throw error;
       }
@@ -66,6 +64,6 @@ async function each<T>(
   return errors.find((error) => error !== undefined);
 }
 
-function statusOf(error: unknown): unknown {
+function httpStatusOf(error: unknown): unknown {
   return error instanceof Error && 'statusCode' in error ? error.statusCode : undefined;
 }

@@ -7,19 +7,19 @@ import type { Pods } from './pods.ts';
 import { SeenFaults } from './seen-faults.ts';
 
 const CPU_PERIOD_US = 100_000;
-/** The engine accepts no less. */
+/** The smallest memory limit that Docker accepts. */
 const MEMORY_BYTES_MIN = 6 * 2 ** 20;
-/** A node goes on growing between the look and the limit: then a little more is tried. */
+/** A node may grow between the measurement and the new limit, so retry with a higher limit. */
 const MEMORY_TRIES_MAX = 10;
 const MEMORY_STEP_BYTES = 2 ** 20;
-/** Less is not worth another limit. */
+/** The limit is not lowered for a gain smaller than this. */
 const MEMORY_SLACK_BYTES = 2 ** 17;
 
-/** Less of the processor, and of memory, by the limits of the nodes' containers. */
+/** CPU and memory faults, implemented as limits on the nodes' containers. */
 export const RESOURCE_FEATURE: PodFeature = {
   capabilities: ['resources'],
   async open({ engine }) {
-    // `no limit` cannot be said of a container that had one; all that the machine has is none.
+    // Docker cannot remove a memory limit, so the host's total memory stands for "unlimited".
     const { MemTotal } = (await engine.docker.info()) as { readonly MemTotal: number };
     return {
       controls: async (pods) => ({ resources: new PodResources(pods, MemTotal) }),
@@ -28,8 +28,8 @@ export const RESOURCE_FEATURE: PodFeature = {
   },
 };
 
-/** What a fault in force leaves to its victims. */
-interface Limit {
+/** The resources that an active fault leaves to a node. */
+interface Limits {
   readonly cores?: number;
   readonly memoryBytes?: number;
 }
@@ -38,8 +38,8 @@ class PodResources implements ResourceControl {
   readonly #pods: Pods;
   readonly #memoryTotalBytes: number;
   readonly #faults: SeenFaults;
-  /** Of each fault in force, for each node. */
-  readonly #limits = new Set<Map<NodeId, Limit>>();
+  /** The per-node limits of each active fault. */
+  readonly #limits = new Set<Map<NodeId, Limits>>();
 
   constructor(pods: Pods, memoryTotalBytes: number) {
     this.#pods = pods;
@@ -54,7 +54,7 @@ class PodResources implements ResourceControl {
     };
     return this.#faults.begin({
       nodes,
-      look: (node, moment) => this.#look(node, moment, false),
+      look: (node, moment) => this.#probe(node, moment, false),
       act: () => {
         this.#limits.add(limits);
         return setAll();
@@ -67,36 +67,36 @@ class PodResources implements ResourceControl {
   }
 
   limitMemory(nodes: readonly NodeId[], spareBytes: number): Promise<SeenFault> {
-    const limits = new Map<NodeId, Limit>();
+    const limits = new Map<NodeId, Limits>();
     const killed = new Set<NodeId>();
-    const excuses = new DisposableStack();
+    const allowances = new DisposableStack();
     return this.#faults.begin({
       nodes,
       look: async (node, moment) => {
         if (moment === 'in-force') await this.#tighten(node, spareBytes, limits);
-        return this.#look(node, moment, killed.has(node));
+        return this.#probe(node, moment, killed.has(node));
       },
       act: async () => {
         for (const node of nodes) {
-          // That is how the kernel ends whoever has too little; another end has another reason.
-          const isOfFault = ({ signal }: { readonly signal: string | null }): boolean => {
+          // The OOM killer sends SIGKILL. Any other exit has a different cause.
+          const isCausedByFault = ({ signal }: { readonly signal: string | null }): boolean => {
             if (signal === 'SIGKILL') killed.add(node);
             return signal === 'SIGKILL';
           };
-          excuses.use(this.#pods.excuseExits(node, isOfFault));
+          allowances.use(this.#pods.excuseExits(node, isCausedByFault));
         }
         this.#limits.add(limits);
-        await allEnded(nodes.map((node) => this.#squeeze(node, spareBytes, limits)));
+        await allEnded(nodes.map((node) => this.#constrain(node, spareBytes, limits)));
       },
       heal: async () => {
         this.#limits.delete(limits);
         await allEnded(
           nodes.map(async (node) => {
-            await this.#setMemory(node, this.#least(node, 'memoryBytes'));
-            await this.#startAgain(node, killed);
+            await this.#setMemory(node, this.#strictestLimit(node, 'memoryBytes'));
+            await this.#restartIfKilled(node, killed);
           }),
         );
-        excuses.dispose();
+        allowances.dispose();
       },
     });
   }
@@ -106,70 +106,70 @@ class PodResources implements ResourceControl {
   }
 
   async #setCpu(node: NodeId): Promise<void> {
-    const cores = this.#least(node, 'cores');
+    const cores = this.#strictestLimit(node, 'cores');
     const CpuQuota = cores === undefined ? -1 : Math.round(cores * CPU_PERIOD_US);
     await this.#pods.pod(node).container.update({ CpuPeriod: CPU_PERIOD_US, CpuQuota });
   }
 
   async #setMemory(node: NodeId, bytes: number = this.#memoryTotalBytes): Promise<void> {
-    // As much of memory and swap together: none of it is swap.
+    // `MemorySwap` is memory plus swap, so an equal value disables swap.
     await this.#pods.pod(node).container.update({ Memory: bytes, MemorySwap: bytes });
   }
 
-  /** What the narrowest of the limits leaves to a node. */
-  #least(node: NodeId, what: keyof Limit): number | undefined {
+  /** Returns the strictest active limit on a node. */
+  #strictestLimit(node: NodeId, what: keyof Limits): number | undefined {
     const all = [...this.#limits].flatMap((limits) => limits.get(node)?.[what] ?? []);
     return all.length === 0 ? undefined : Math.min(...all);
   }
 
-  /** Takes back what a node has come to do without: it clears up from time to time. */
-  async #tighten(node: NodeId, spareBytes: number, limits: Map<NodeId, Limit>): Promise<void> {
+  /** Lowers the limit again after the node has freed memory, for example by garbage collection. */
+  async #tighten(node: NodeId, spareBytes: number, limits: Map<NodeId, Limits>): Promise<void> {
     const { leftBytes } = await this.#usage(node);
     if (leftBytes === null || leftBytes <= spareBytes + MEMORY_SLACK_BYTES) return;
-    await this.#squeeze(node, spareBytes, limits);
+    await this.#constrain(node, spareBytes, limits);
   }
 
-  async #squeeze(node: NodeId, spareBytes: number, limits: Map<NodeId, Limit>): Promise<void> {
+  async #constrain(node: NodeId, spareBytes: number, limits: Map<NodeId, Limits>): Promise<void> {
     for (let tries = 1; ; tries++) {
       const { neededBytes } = await this.#usage(node);
       const wantedBytes = neededBytes + spareBytes + (tries - 1) * MEMORY_STEP_BYTES;
       limits.set(node, { memoryBytes: Math.max(MEMORY_BYTES_MIN, wantedBytes) });
       try {
-        await this.#setMemory(node, this.#least(node, 'memoryBytes'));
+        await this.#setMemory(node, this.#strictestLimit(node, 'memoryBytes'));
         return;
       } catch (error) {
-        // The kernel could not take back so much.
+        // The kernel could not reclaim enough memory for this limit.
         if (tries === MEMORY_TRIES_MAX) throw error;
       }
     }
   }
 
-  /** Whoever was killed for lack of memory runs again; one that others keep down does not. */
-  async #startAgain(node: NodeId, killed: Set<NodeId>): Promise<void> {
+  /** Restarts a node that the OOM killer ended, but not one that another fault stopped. */
+  async #restartIfKilled(node: NodeId, killed: Set<NodeId>): Promise<void> {
     const { processes } = this.#pods;
     const { State } = await this.#pods.pod(node).container.inspect();
     if (State.Running || (processes.pid(node) === undefined && !killed.has(node))) return;
     killed.add(node);
-    // The engine may know of an end before we have been told.
+    // The engine may know of the exit before this process is notified.
     await processes.kill(node);
     await processes.start(node);
   }
 
-  async #look(node: NodeId, moment: Moment, isKilled: boolean): Promise<ShortageLook> {
+  async #probe(node: NodeId, moment: Moment, isKilled: boolean): Promise<ShortageLook> {
     const { throttledNs, leftBytes } = await this.#usage(node);
     return { type: 'shortage', node, moment, throttledNs, memoryLeftBytes: leftBytes, isKilled };
   }
 
   async #usage(node: NodeId) {
     const stats = await this.#pods.pod(node).container.stats({ stream: false, 'one-shot': true });
-    // A container that is down has none; the names differ between the two versions of cgroups.
+    // A stopped container has no statistics. Field names differ between cgroup v1 and v2.
     const memory: Partial<Dockerode.MemoryStats> = stats.memory_stats;
     const cpu: Partial<Dockerode.CPUStats> = stats.cpu_stats;
     const { usage = 0, limit = this.#memoryTotalBytes } = memory;
-    const figures: Readonly<Record<string, number>> = { ...memory.stats };
+    const counters: Readonly<Record<string, number>> = { ...memory.stats };
     const fileBytes =
-      (figures['total_active_file'] ?? figures['active_file'] ?? 0) +
-      (figures['total_inactive_file'] ?? figures['inactive_file'] ?? 0);
+      (counters['total_active_file'] ?? counters['active_file'] ?? 0) +
+      (counters['total_inactive_file'] ?? counters['inactive_file'] ?? 0);
     return {
       throttledNs: cpu.throttling_data?.throttled_time ?? 0,
       neededBytes: usage - fileBytes,

@@ -7,55 +7,55 @@ export interface SeenFaultParts {
   readonly nodes: readonly NodeId[];
   readonly look: (node: NodeId, moment: Moment) => Promise<NodeLook>;
   readonly act: () => Promise<void>;
-  /** Also called when `act` failed half-way. */
+  /** Also called when `act` fails partway. */
   readonly heal: () => Promise<void>;
 }
 
-/** Faults whose victims are looked at before them, while they are in force, and after their heal. */
+/** Runs faults whose affected nodes are probed before, during and after the fault. */
 export class SeenFaults {
   readonly #pods: Pods;
-  readonly #inForce = new Set<AsyncDisposable>();
+  readonly #activeFaults = new Set<AsyncDisposable>();
 
   constructor(pods: Pods) {
     this.#pods = pods;
   }
 
-  async begin({ nodes, act, heal, ...parts }: SeenFaultParts): Promise<SeenFault> {
+  async begin({ nodes, act, heal, ...options }: SeenFaultParts): Promise<SeenFault> {
     const seen: NodeLook[] = [];
-    const look = async (moment: Moment): Promise<void> => {
-      seen.push(...(await allEnded(nodes.map((node) => parts.look(node, moment)))));
+    const observation = async (moment: Moment): Promise<void> => {
+      seen.push(...(await allEnded(nodes.map((node) => options.look(node, moment)))));
     };
     let ending: Promise<void> | undefined;
     const end = async (): Promise<void> => {
       try {
-        // A cluster that was stopped in order has nothing left to heal.
+        // A cluster that is shutting down has nothing left to heal.
         if (!this.#pods.isEnding) {
           await heal();
-          await look('healed');
+          await observation('healed');
         }
-        this.#inForce.delete(fault);
+        this.#activeFaults.delete(fault);
       } catch (error) {
-        // Whoever asks again has it tried again.
+        // Let the next disposal retry the heal.
         ending = undefined;
         throw error;
       }
     };
     const fault: SeenFault = {
       seen,
-      look: () => look('in-force'),
+      look: () => observation('in-force'),
       [Symbol.asyncDispose]: () => (ending ??= end()),
     };
-    await look('before');
+    await observation('before');
     await using undoing = new AsyncDisposableStack();
     undoing.use(fault);
-    this.#inForce.add(fault);
+    this.#activeFaults.add(fault);
     await act();
-    // From here on it is for who asked for it to end it.
+    // From here on, the caller is responsible for healing the fault.
     undoing.move();
     return fault;
   }
 
   async healAll(): Promise<void> {
-    for (const fault of this.#inForce) await fault[Symbol.asyncDispose]();
+    for (const fault of this.#activeFaults) await fault[Symbol.asyncDispose]();
   }
 }

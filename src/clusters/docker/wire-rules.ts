@@ -2,42 +2,41 @@ import type { Link, NodeId } from '../../contracts/names.ts';
 import { AGENT_UID, PROBE_PORT } from './agent-protocol.ts';
 import { CLIENT_PORT, PEER_PORT } from './pod.ts';
 
-/** What happens to the packets of a link on their way between two pods. */
+/** The packet-level faults on a link between two pods. */
 export interface WireState extends Link {
   readonly isCut: boolean;
-  /** The probability with which each packet is lost. */
+  /** The probability that a packet is dropped. */
   readonly loss: number;
 }
 
-/** A pod as the others see it. */
 export interface Place {
   readonly node: NodeId;
   readonly address: string;
 }
 
-/** Where the proxy of the link to the pod with this number listens. */
+/** Returns the port of the proxy for the link to the pod with this index. */
 export function proxyPort(pod: number): number {
   return 7_300 + pod;
 }
 
-/** Everything that a node says to another one in connections that it dialled, and what it hears there. */
+/** The destination ports of all connections that a pod opens to another pod. */
 const PORTS = `${PEER_PORT},${CLIENT_PORT},${PROBE_PORT}`;
 
 /**
- * What `iptables-restore --noflush` is given once in the pod of `node`: its connections to the others' peer
- * ports go to the agent's proxies, and there are places to count what is lost.
+ * Returns a pod's initial `iptables-restore --noflush` input. The rules redirect connections to
+ * peer ports to the agent's proxies, and create chains that count dropped packets.
  */
-export function firstRules(node: NodeId, places: readonly Place[]): string {
-  const others = places.filter((place) => place.node !== node);
-  const redirects = places.flatMap((place, i) =>
-    place.node === node
+export function firstRules(node: NodeId, pods: readonly Place[]): string {
+  const others = pods.filter((pod) => pod.node !== node);
+  const redirects = pods.flatMap((pod, i) =>
+    pod.node === node
       ? []
       : [
-          `-A OUTPUT -d ${place.address} -p tcp --dport ${PEER_PORT} ` +
+          `-A OUTPUT -d ${pod.address} -p tcp --dport ${PEER_PORT} ` +
             `-m owner ! --uid-owner ${AGENT_UID} -j REDIRECT --to-ports ${proxyPort(i)}`,
         ],
   );
-  const counters = others.flatMap((place) => [lostTo(place.node), lostFrom(place.node)]);
+  const counters = others.flatMap((pod) => [requestChain(pod.node), replyChain(pod.node)]);
   return lines(
     '*nat',
     ':OUTPUT ACCEPT [0:0]',
@@ -53,23 +52,22 @@ export function firstRules(node: NodeId, places: readonly Place[]): string {
 }
 
 /**
- * The same at every change: all that happens to packets that arrive at `node`, in one step of the kernel.
- * Both ways of a link's connections are dealt with where packets arrive, as a wire would: a packet that is
- * dropped where it is sent is an error that the sender hears of.
+ * Returns the complete filter for packets that arrive at `node`, to be applied atomically. Packets
+ * are dropped at the receiver, because dropping at the sender would return an error to it.
  */
 export function wireRules(
   node: NodeId,
-  places: readonly Place[],
+  pods: readonly Place[],
   wires: readonly WireState[],
 ): string {
   const state = (from: NodeId, to: NodeId): WireState | undefined =>
     wires.find((wire) => wire.from === from && wire.to === to);
-  const rules = places
-    .filter((place) => place.node !== node)
+  const rules = pods
+    .filter((pod) => pod.node !== node)
     .flatMap(({ node: other, address }) => {
       const [inward, outward] = [state(other, node), state(node, other)];
       const from = `-A GONG -s ${address}`;
-      // Nothing is left between the two: other ports and other protocols are cut, too.
+      // A two-way cut drops all ports and protocols.
       if (inward?.isCut === true && outward?.isCut === true) return [`${from} -j DROP`];
       const lose = (loss: number): string => `-m statistic --mode random --probability ${loss}`;
       return [
@@ -80,10 +78,10 @@ export function wireRules(
           ? [`${from} -p tcp -m multiport --sports ${PORTS} -j DROP`]
           : []),
         ...(inward !== undefined && inward.loss > 0
-          ? [`${from} -p tcp --dport ${PEER_PORT} ${lose(inward.loss)} -j ${lostTo(other)}`]
+          ? [`${from} -p tcp --dport ${PEER_PORT} ${lose(inward.loss)} -j ${requestChain(other)}`]
           : []),
         ...(outward !== undefined && outward.loss > 0
-          ? [`${from} -p tcp --sport ${PEER_PORT} ${lose(outward.loss)} -j ${lostFrom(other)}`]
+          ? [`${from} -p tcp --sport ${PEER_PORT} ${lose(outward.loss)} -j ${replyChain(other)}`]
           : []),
       ];
     });
@@ -91,23 +89,23 @@ export function wireRules(
 }
 
 /**
- * How many packets of a link were lost where they arrived, from what `iptables-save -c` prints there.
+ * Parses a link's dropped-packet count from the output of `iptables-save -c`.
  *
- * @param end - whose pod it was: where the link leads, or who dials and hears the answers
+ * @param end - the end of the link whose pod produced the output
  */
 export function lostPackets(saved: string, { from, to }: Link, end: 'to' | 'from'): number {
-  const chain = end === 'to' ? lostTo(from) : lostFrom(to);
+  const chain = end === 'to' ? requestChain(from) : replyChain(to);
   const match = new RegExp(`^\\[(\\d+):\\d+\\] -A ${chain} -j DROP$`, 'm').exec(saved);
   return Number(match?.[1] ?? 0);
 }
 
-/** Of what another node sends to this one, on connections that it dialled. */
-function lostTo(other: NodeId): string {
+/** The chain that counts drops on connections that `other` opened to this node. */
+function requestChain(other: NodeId): string {
   return `GONG-${other}-DIALS`;
 }
 
-/** Of what another node answers, on connections that this one dialled. */
-function lostFrom(other: NodeId): string {
+/** The chain that counts drops on connections that this node opened to `other`. */
+function replyChain(other: NodeId): string {
   return `GONG-${other}-ANSWERS`;
 }
 

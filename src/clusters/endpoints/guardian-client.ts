@@ -6,63 +6,66 @@ import type { FromGuardian, GuardianParts, ToGuardian } from './hook-protocol.ts
 import { killGroup, type ScriptEnd } from './script-call.ts';
 
 const READY_LIMIT_MS = 20_000;
-/** What scripts left running would survive a guardian that is killed: that is for one that is deaf. */
+/** Killing the watchdog leaks the scripts' background processes, so it is a last resort. */
 const RELEASE_LIMIT_MS = 20_000;
-/** The guardian kills a script at its limit; one that does not even do that is lost itself. */
-const ANSWER_GRACE_MS = 20_000;
+/** The watchdog enforces the script timeout. If it overruns by this much, it counts as hung. */
+const RESPONSE_GRACE_MS = 20_000;
 
-/** The guardian is gone, or deaf; the script that it ran was killed. */
+/** The watchdog exited or hung, and its running script was killed. */
 export class GuardianLost extends Error {
-  override readonly name = 'GuardianLost';
+  override readonly name = 'WatchdogLostError';
 }
 
-interface Pending {
-  readonly answer: PromiseWithResolvers<ScriptEnd>;
+interface PendingCall {
+  readonly response: PromiseWithResolvers<ScriptEnd>;
   pid?: number;
 }
 
-/** Gong's end of the channel to the process that calls and guards the fault scripts. */
+/** The client of the watchdog process, which runs fault scripts and heals if Gong dies. */
 export class GuardianClient {
   readonly #child: ChildProcess;
   readonly #limitMs: number;
-  readonly #pending = new Map<number, Pending>();
+  readonly #pending = new Map<number, PendingCall>();
   readonly #ready = Promise.withResolvers<void>();
   readonly #exited = Promise.withResolvers<void>();
   #nextId = 1;
   #isLost = false;
 
-  private constructor(parts: GuardianParts) {
-    this.#limitMs = parts.limitMs;
-    const log = openSync(parts.logFile, 'a');
+  private constructor(options: GuardianParts) {
+    this.#limitMs = options.limitMs;
+    const log = openSync(options.logFile, 'a');
     try {
-      // Detached: in a session of its own, no Ctrl-C on a terminal reaches it or a script.
+      // A detached session keeps Ctrl-C from reaching the watchdog and its scripts.
       this.#child = spawn(
         process.execPath,
-        [fileURLToPath(new URL('./hook-guardian.ts', import.meta.url)), JSON.stringify(parts)],
+        [fileURLToPath(new URL('./hook-watchdog.ts', import.meta.url)), JSON.stringify(options)],
         { detached: true, stdio: ['ignore', log, log, 'ipc'] },
       );
     } finally {
       closeSync(log);
     }
     this.#child.on('message', (message) => {
-      // Our own guardian, of the same version: its messages are what their types say.
+      // The watchdog is the same version of Gong, so its messages need no validation.
       this.#receive(message as FromGuardian);
     });
-    this.#child.on('error', (error) => this.#lose(error.message));
+    this.#child.on('error', (error) => this.#markLost(error.message));
     this.#child.on('exit', (code, signal) => {
       this.#exited.resolve();
-      const why = signal === null ? `it ended with code ${code}` : `it was ended by ${signal}`;
-      // What it sent before its end may come after the news of it, the pid of its script above all.
-      if (this.#child.connected) this.#child.once('disconnect', () => this.#lose(why));
-      else this.#lose(why);
+      const why =
+        signal === null
+          ? `the watchdog exited with code ${code}`
+          : `the watchdog was killed by ${signal}`;
+      // Messages, especially a script's pid, may arrive after the exit event.
+      if (this.#child.connected) this.#child.once('disconnect', () => this.#markLost(why));
+      else this.#markLost(why);
     });
-    this.#ready.promise.catch(() => {}); // whoever waits for it hears of it
+    this.#ready.promise.catch(() => {}); // `start` handles the rejection.
   }
 
-  /** Resolves when it is on guard. @throws GuardianLost */
-  static async start(parts: GuardianParts): Promise<GuardianClient> {
-    const client = new GuardianClient(parts);
-    await client.#within(client.#ready.promise, READY_LIMIT_MS);
+  /** Resolves when the watchdog is ready. @throws WatchdogLostError */
+  static async start(options: GuardianParts): Promise<GuardianClient> {
+    const client = new GuardianClient(options);
+    await client.#withTimeout(client.#ready.promise, READY_LIMIT_MS);
     return client;
   }
 
@@ -74,30 +77,30 @@ export class GuardianClient {
     return this.#isLost;
   }
 
-  /** @throws GuardianLost */
+  /** @throws WatchdogLostError */
   async call(request: {
     readonly script: string;
-    readonly words: readonly string[];
+    readonly args: readonly string[];
     readonly env: Readonly<Record<string, string>>;
   }): Promise<ScriptEnd> {
-    if (this.#isLost) throw new GuardianLost('it ended before');
+    if (this.#isLost) throw new GuardianLost('the watchdog has already exited');
     const id = this.#nextId++;
-    const pending: Pending = { answer: Promise.withResolvers<ScriptEnd>() };
+    const pending: PendingCall = { response: Promise.withResolvers<ScriptEnd>() };
     this.#pending.set(id, pending);
     this.#send({ type: 'call', id, ...request });
     try {
-      return await this.#within(pending.answer.promise, this.#limitMs + ANSWER_GRACE_MS);
+      return await this.#withTimeout(pending.response.promise, this.#limitMs + RESPONSE_GRACE_MS);
     } finally {
       this.#pending.delete(id);
     }
   }
 
-  /** Kills the script that runs now; its call ends by that. */
+  /** Kills the running script, which completes its pending call. */
   killCurrent(): void {
     if (!this.#isLost) this.#send({ type: 'kill' });
   }
 
-  /** It need not heal any more. Resolves when it is gone. */
+  /** Shuts the watchdog down without healing, and resolves when it has exited. */
   async release(): Promise<void> {
     if (this.#isLost) return;
     this.#send({ type: 'release' });
@@ -107,7 +110,7 @@ export class GuardianClient {
   }
 
   #send(message: ToGuardian): void {
-    // It fails only when the guardian is ending, which is told by its exit, after all that it had sent.
+    // Sending fails only if the watchdog is exiting, which the exit handler reports.
     this.#child.send(message, () => {});
   }
 
@@ -122,17 +125,17 @@ export class GuardianClient {
         break;
       }
       case 'ended':
-        this.#pending.get(message.id)?.answer.resolve(message.end);
+        this.#pending.get(message.id)?.response.resolve(message.end);
         break;
       default:
         assertNever(message);
     }
   }
 
-  async #within<T>(promise: Promise<T>, limitMs: number): Promise<T> {
+  async #withTimeout<T>(promise: Promise<T>, limitMs: number): Promise<T> {
     const timer = setTimeout(() => {
       this.#child.kill('SIGKILL');
-      this.#lose(`it did not answer within ${limitMs / 1000} s`);
+      this.#markLost(`the watchdog did not respond within ${limitMs / 1000} s`);
     }, limitMs);
     try {
       return await promise;
@@ -141,15 +144,15 @@ export class GuardianClient {
     }
   }
 
-  #lose(why: string): void {
+  #markLost(why: string): void {
     if (this.#isLost) return;
     this.#isLost = true;
     const error = new GuardianLost(why);
     this.#ready.reject(error);
-    for (const { answer, pid } of this.#pending.values()) {
-      // Nobody watches over it any more.
+    for (const { response, pid } of this.#pending.values()) {
+      // Without the watchdog, nothing would enforce the script's timeout.
       killGroup(pid);
-      answer.reject(error);
+      response.reject(error);
     }
   }
 }

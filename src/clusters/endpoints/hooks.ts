@@ -2,57 +2,58 @@ import path from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import type { Clock } from '../../contracts/clock.ts';
 import type { Cluster, HookCall, HookControl, HookedFault } from '../../contracts/cluster.ts';
+import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { extended } from '../extended.ts';
 import { GuardianClient, GuardianLost } from './guardian-client.ts';
 import { callScript, describeEnd, isGroupAlive, killGroup, type ScriptEnd } from './script-call.ts';
 
 export interface HooksOptions {
-  /** Every script of the run, as the user named it. */
+  /** The paths of all fault scripts, as the user passed them. */
   readonly scripts: readonly string[];
   readonly cluster: Pick<Cluster, 'nodes' | 'url'>;
-  /** The run's own seed. */
   readonly seed: string;
-  /** For each call of a script. */
+  /** The timeout for each script call. */
   readonly limitNs: number;
-  /** What scripts say, and how they end, is appended to it. Its directory exists. */
+  /** Script output and exit statuses are appended to this file. Its directory must exist. */
   readonly logFile: string;
   readonly clock: Clock;
-  /** Kills a `start` that is under way: the run is being ended. A `heal` is never cut short. */
+  /** Kills a running `start` when the run is aborted. A `heal` is never interrupted. */
   readonly signal: AbortSignal;
 }
 
 /**
- * Faults by the user's own scripts, `SCRIPT start SEED` and `SCRIPT heal`; never two calls at a time.
- * Another process calls them, so that what they broke is healed when this one is killed.
+ * Injects faults by calling the user's scripts, one at a time: `SCRIPT start SEED` and
+ * `SCRIPT heal`. A watchdog process makes the calls, so that faults are healed even if this process
+ * is killed.
  *
- * They find in their environment: `GONG_NODES` (n1,n2,…), `GONG_ENDPOINTS` (their URLs, in the same
- * order) and `GONG_SEED` (the run's seed).
+ * Scripts get `GONG_NODES` (n1,n2,…), `GONG_ENDPOINTS` (the nodes' URLs, in the same order) and
+ * `GONG_SEED` (the run's seed) in their environment.
  */
 export class Hooks implements HookControl, AsyncDisposable {
   readonly #options: HooksOptions;
   readonly #env: Readonly<Record<string, string>>;
-  readonly #guardian: GuardianClient;
-  /** Groups of processes that scripts left in the background after the guardian was lost. */
-  readonly #left = new Set<number>();
-  #turn: Promise<unknown> = Promise.resolve();
-  /** False while something may be broken that no final heal has followed. */
+  readonly #watchdog: GuardianClient;
+  /** Process groups that scripts left running in the background after the watchdog was lost. */
+  readonly #backgroundGroups = new Set<number>();
+  #queueTail: Promise<unknown> = Promise.resolve();
+  /** True if a final heal of all scripts has run since the last `start`. */
   #isHealed = false;
-  /** Scripts that were started and have not healed since. */
-  readonly #inForce = new Set<string>();
+  /** Scripts that were started and have not been healed since. */
+  readonly #activeScripts = new Set<string>();
   #disposal: Promise<void> | undefined;
 
   private constructor(
     options: HooksOptions,
     env: Readonly<Record<string, string>>,
-    guardian: GuardianClient,
+    watchdog: GuardianClient,
   ) {
     this.#options = options;
     this.#env = env;
-    this.#guardian = guardian;
+    this.#watchdog = watchdog;
   }
 
-  /** Puts the guardian on guard. @throws UserError (`infrastructure`, GONG-E153) */
+  /** Starts the watchdog. @throws UserError (`infrastructure`, GONG-E153) */
   static async open(options: HooksOptions): Promise<Hooks> {
     const { cluster, scripts, seed, limitNs, logFile } = options;
     const env = {
@@ -61,40 +62,39 @@ export class Hooks implements HookControl, AsyncDisposable {
       GONG_SEED: seed,
     };
     const absolute = scripts.map((script) => path.resolve(script));
-    const parts = { scripts: absolute, env, limitMs: limitNs / 1e6, logFile };
+    const setup = { scripts: absolute, env, limitMs: limitNs / 1e6, logFile };
     try {
-      return new Hooks(options, env, await GuardianClient.start(parts));
+      return new Hooks(options, env, await GuardianClient.start(setup));
     } catch (error) {
-      throw lost(error, logFile);
+      throw watchdogLostError(error, logFile);
     }
   }
 
-  /** For whoever wants to see the guardian at work. */
   get guardianPid(): number | undefined {
-    return this.#guardian.pid;
+    return this.#watchdog.pid;
   }
 
-  /** The fault in force, as `exec:./cut.sh`; undefined when no script is at work. */
+  /** The name of the active fault, such as `exec:./cut.sh`, or undefined if there is none. */
   get inForce(): string | undefined {
-    const scripts = [...this.#inForce];
+    const scripts = [...this.#activeScripts];
     return scripts.length === 0 ? undefined : `exec:${scripts.join(', ')}`;
   }
 
   async start(script: string, seed: string): Promise<HookedFault> {
     const { signal } = this.#options;
     this.#isHealed = false;
-    this.#inForce.add(script);
+    this.#activeScripts.add(script);
     let failure: UserError | undefined;
     const calls: HookCall[] = [];
     try {
-      const { call, end } = await this.#inTurn(() => this.#untilAborted(script, ['start', seed]));
+      const { call, end } = await this.#enqueue(() => this.#callAbortable(script, ['start', seed]));
       calls.push(call);
-      // When the run is being ended, what was begun is healed as if it were in force.
-      if (end.code !== 0 && !signal.aborted) failure = this.#failed(script, call, end);
+      // After an abort, a partly started fault is treated as active, so that it gets healed.
+      if (end.code !== 0 && !signal.aborted) failure = this.#scriptError(script, call, end);
     } catch (error) {
-      failure = lost(error, this.#options.logFile);
+      failure = watchdogLostError(error, this.#options.logFile);
     }
-    if (failure !== undefined) throw await this.#healedAfter(script, failure);
+    if (failure !== undefined) throw await this.#healAfterFailure(script, failure);
     let healing: Promise<void> | undefined;
     return {
       calls,
@@ -108,7 +108,7 @@ export class Hooks implements HookControl, AsyncDisposable {
   async healAll(): Promise<void> {
     const failures: unknown[] = [];
     for (const script of this.#options.scripts) {
-      // One that fails must not keep the others from healing.
+      // A failing script must not prevent the other scripts from healing.
       await this.#heal(script).catch((error: unknown) => failures.push(error));
     }
     if (failures.length > 0) throw failures[0];
@@ -116,7 +116,7 @@ export class Hooks implements HookControl, AsyncDisposable {
   }
 
   /**
-   * The last `heal` of every script, unless that was just done, and the end of the guardian.
+   * Runs a final `heal` of every script if necessary, then stops the watchdog.
    *
    * @throws UserError (`infrastructure`, GONG-E152) when a heal fails
    */
@@ -129,20 +129,20 @@ export class Hooks implements HookControl, AsyncDisposable {
     try {
       if (!this.#isHealed) await this.healAll();
     } finally {
-      await this.#guardian.release();
-      for (const pid of this.#left) killGroup(pid);
+      await this.#watchdog.release();
+      for (const pid of this.#backgroundGroups) killGroup(pid);
     }
   }
 
   async #heal(script: string, calls: HookCall[] = []): Promise<void> {
-    const { call, end } = await this.#inTurn(() => this.#surely(script, ['heal']));
+    const { call, end } = await this.#enqueue(() => this.#callWithFallback(script, ['heal']));
     calls.push(call);
-    if (end.code !== 0) throw this.#failed(script, call, end);
-    this.#inForce.delete(script);
+    if (end.code !== 0) throw this.#scriptError(script, call, end);
+    this.#activeScripts.delete(script);
   }
 
-  /** The failure of a `start`, once `heal` was called after it. */
-  async #healedAfter(script: string, failure: UserError): Promise<UserError> {
+  /** Heals after a failed `start`, and returns the error to report. */
+  async #healAfterFailure(script: string, failure: UserError): Promise<UserError> {
     try {
       await this.#heal(script);
       return failure;
@@ -160,20 +160,20 @@ export class Hooks implements HookControl, AsyncDisposable {
     }
   }
 
-  /** By the guardian. @throws GuardianLost */
-  #guarded(script: string, words: readonly string[]): Promise<Called> {
-    return this.#timed(words, () =>
-      this.#guardian.call({ script: path.resolve(script), words, env: this.#env }),
+  /** Runs a script through the watchdog. @throws WatchdogLostError */
+  #callViaWatchdog(script: string, args: readonly string[]): Promise<CompletedCall> {
+    return this.#timed(args, () =>
+      this.#watchdog.call({ script: path.resolve(script), args, env: this.#env }),
     );
   }
 
-  /** The same, killed when the run is being ended. In its turn: before, the script that runs is another's. */
-  async #untilAborted(script: string, words: readonly string[]): Promise<Called> {
+  /** Runs a script and kills it on abort. Outside the queue, this could kill another script. */
+  async #callAbortable(script: string, args: readonly string[]): Promise<CompletedCall> {
     const { signal } = this.#options;
-    const kill = (): void => this.#guardian.killCurrent();
+    const kill = (): void => this.#watchdog.killCurrent();
     signal.addEventListener('abort', kill, { once: true });
     try {
-      const called = this.#guarded(script, words);
+      const called = this.#callViaWatchdog(script, args);
       if (signal.aborted) kill();
       return await called;
     } finally {
@@ -181,36 +181,37 @@ export class Hooks implements HookControl, AsyncDisposable {
     }
   }
 
-  /** By the guardian, or from here when that is lost: a heal must happen. */
-  async #surely(script: string, words: readonly string[]): Promise<Called> {
-    if (!this.#guardian.isLost) {
+  /** Runs a script through the watchdog, or directly if the watchdog is lost. Used for heals. */
+  async #callWithFallback(script: string, args: readonly string[]): Promise<CompletedCall> {
+    if (!this.#watchdog.isLost) {
       try {
-        return await this.#guarded(script, words);
+        return await this.#callViaWatchdog(script, args);
       } catch (error) {
         if (!(error instanceof GuardianLost)) throw error;
       }
     }
     const { limitNs, logFile } = this.#options;
-    return this.#timed(words, async () => {
+    return this.#timed(args, async () => {
       const running = callScript({
         script: path.resolve(script),
-        words,
+        args,
         env: this.#env,
         limitMs: limitNs / 1e6,
         logFile,
       });
       const end = await running.ended;
-      if (running.pid !== undefined && isGroupAlive(running.pid)) this.#left.add(running.pid);
+      if (running.pid !== undefined && isGroupAlive(running.pid))
+        this.#backgroundGroups.add(running.pid);
       return end;
     });
   }
 
-  async #timed(words: readonly string[], act: () => Promise<ScriptEnd>): Promise<Called> {
+  async #timed(args: readonly string[], act: () => Promise<ScriptEnd>): Promise<CompletedCall> {
     const { clock } = this.#options;
     const startedNs = clock.now();
     const end = await act();
     const call: HookCall = {
-      words,
+      words: args,
       code: end.code ?? undefined,
       output: end.spawnError ?? end.output,
       startedNs,
@@ -219,53 +220,55 @@ export class Hooks implements HookControl, AsyncDisposable {
     return { call, end };
   }
 
-  #inTurn<T>(act: () => Promise<T>): Promise<T> {
-    const turn = this.#turn.then(act, act);
-    this.#turn = turn.catch(() => {});
+  #enqueue<T>(act: () => Promise<T>): Promise<T> {
+    const turn = this.#queueTail.then(act, act);
+    this.#queueTail = turn.catch(() => {});
     return turn;
   }
 
-  #failed(script: string, call: HookCall, end: ScriptEnd): UserError {
+  #scriptError(script: string, call: HookCall, end: ScriptEnd): UserError {
     const { limitNs, logFile } = this.#options;
-    const words = call.words.join(' ');
+    const args = call.words.join(' ');
     const isHeal = call.words[0] === 'heal';
     const limit = `${limitNs / 1e9} s`;
     return new UserError({
       kind: 'infrastructure',
       code: isHeal ? 'GONG-E152' : 'GONG-E151',
       what: end.isTimedOut
-        ? `the fault script ${script} did not end its "${words}" within ${limit} and was killed`
-        : `the fault script ${script} failed at "${words}": ${describeEnd(end)}`,
-      why: lastLine(call.output) ?? 'it said nothing',
+        ? `fault script ${script} did not finish "${args}" within ${limit} and was killed`
+        : `fault script ${script} failed during "${args}": ${describeEnd(end)}`,
+      why: lastLine(call.output) ?? 'the script printed no output',
       fix: isHeal
-        ? `what it broke may still be broken: run ${script} heal yourself, and see why it fails`
-        : `run ${script} ${words} yourself${end.isTimedOut ? ', or pass a longer --hook-timeout' : ''}; heal was called`,
+        ? `the fault may still be active: run ${script} heal manually and check why it fails`
+        : `run ${script} ${args} ` +
+          `manually${end.isTimedOut ? ', or pass a longer --hook-timeout' : ''}; Gong has ` +
+          'already called heal',
       log: logFile,
     });
   }
 }
 
-interface Called {
+interface CompletedCall {
   readonly call: HookCall;
   readonly end: ScriptEnd;
 }
 
-function lost(cause: unknown, logFile: string): UserError {
+function watchdogLostError(cause: unknown, logFile: string): UserError {
   return new UserError({
     kind: 'infrastructure',
     code: 'GONG-E153',
-    what: 'the process that calls the fault scripts was lost',
-    why: cause instanceof Error ? cause.message : String(cause),
-    fix: 'run again; if its log ends in an error, that is a bug in Gong',
+    what: 'the watchdog process that runs fault scripts stopped unexpectedly',
+    why: errorMessage(cause),
+    fix: 'run again; an error at the end of the log indicates a bug in Gong',
     log: logFile,
     cause,
   });
 }
 
-/** Of a script's last line people are shown so much. */
+/** The maximum number of characters of a script's last line to show in an error. */
 const LINE_MAX = 300;
 
-/** Without what would colour a terminal, or move about on it. */
+/** Returns the last output line, without terminal escape sequences. */
 function lastLine(output: string): string | undefined {
   const [line = ''] = stripVTControlCharacters(output)
     .trimEnd()
@@ -277,9 +280,8 @@ function lastLine(output: string): string | undefined {
 }
 
 /**
- * The same cluster, with fault scripts: any cluster can have them. Its disposal heals by the scripts
- * first, while the nodes still run. What a script does to nodes nobody knows but its author: of a node that
- * ends while one is at work it is said that the script may have ended it.
+ * Adds fault scripts to any cluster. Disposal heals before it stops the nodes. Gong cannot know
+ * what a script does, so a node exit during a script's fault is attributed to that script.
  */
 export function withHooks(cluster: Cluster, hooks: Hooks): Cluster {
   return extended(cluster, {

@@ -4,28 +4,28 @@ import type { Link, NodeId } from '../../contracts/names.ts';
 import { HOST, type DialerSpec } from './protocol.ts';
 import { readSocksGreeting, readSocksLogin, readSocksRequest, SOCKS } from './socks.ts';
 
-/** More than any greeting, login and request together. */
+/** An upper bound on the size of a SOCKS greeting, login and request together. */
 const HANDSHAKE_BYTES_MAX = 1024;
 
 /**
- * One SOCKS5 proxy for all nodes, for stores whose members have one address for everybody: such an
- * address cannot say whose link it is. Who dials says so by the user name, and what is dialled says to whom;
- * behind the handshake the connection is one of that link's. That is answered at once, link cut or not: it
- * accepts connections and holds them.
+ * A SOCKS5 proxy shared by all nodes, for stores whose members advertise one address to all peers.
+ * The user name identifies the source node and the destination address identifies the target, which
+ * together select the link. The handshake succeeds even if the link is cut; the link then holds the
+ * connection.
  */
 export class LinkDialer implements Disposable {
   readonly #server: Server;
-  readonly #greeting = new Set<Socket>();
+  readonly #handshaking = new Set<Socket>();
 
   private constructor(spec: DialerSpec, take: (link: Link, socket: Socket) => void) {
     const nodes = new Map(spec.hosts.map(({ host, node }) => [host, node]));
     this.#server = createServer({ allowHalfOpen: true }, (socket) => {
-      this.#greeting.add(socket);
-      const done = (): boolean => this.#greeting.delete(socket);
-      // Whoever gives up in the middle of it wanted nothing of a link yet.
+      this.#handshaking.add(socket);
+      const done = (): boolean => this.#handshaking.delete(socket);
+      // A connection that fails during the handshake does not belong to any link yet.
       socket.on('error', () => {});
       socket.once('close', done);
-      shakeHands(socket, nodes, (link) => {
+      performHandshake(socket, nodes, (link) => {
         done();
         take(link, socket);
       });
@@ -33,8 +33,8 @@ export class LinkDialer implements Disposable {
   }
 
   /**
-   * @param take - gives the connection to its link
-   * @throws the operating system's error, with `code` and `port`, when it cannot listen
+   * @param take - hands a connection to its link
+   * @throws the system error, with `code` and `port`, when listening fails
    */
   static async listen(
     spec: DialerSpec,
@@ -46,15 +46,15 @@ export class LinkDialer implements Disposable {
     return dialer;
   }
 
-  /** Stops listening. Connections that links took are theirs. */
+  /** Stops listening. Connections that were handed to links stay open. */
   [Symbol.dispose](): void {
     this.#server.close();
-    for (const socket of this.#greeting) socket.destroy();
+    for (const socket of this.#handshaking) socket.destroy();
   }
 }
 
-/** Each step answers the one before: a client sends nothing ahead. */
-function shakeHands(
+/** Performs the server side of the SOCKS5 handshake. Clients wait for each step's response. */
+function performHandshake(
   socket: Socket,
   nodes: ReadonlyMap<string, NodeId>,
   take: (link: Link) => void,
@@ -63,14 +63,14 @@ function shakeHands(
   let from: NodeId | undefined;
   let step: 'greeting' | 'login' | 'request' = 'greeting';
   const known = new Set(nodes.values());
-  const refuse = (answer?: Buffer): void => {
+  const refuse = (response?: Buffer): void => {
     socket.off('data', onData);
-    if (answer === undefined) socket.destroy();
-    else socket.end(answer, () => socket.destroy());
+    if (response === undefined) socket.destroy();
+    else socket.end(response, () => socket.destroy());
   };
-  const next = (used: number, answer: Buffer): void => {
+  const next = (used: number, response: Buffer): void => {
     received = received.subarray(used);
-    socket.write(answer);
+    socket.write(response);
   };
   function onData(chunk: Buffer): void {
     received = Buffer.concat([received, chunk]);

@@ -3,7 +3,6 @@ import type {
   Cluster,
   FileControl,
   LinkControl,
-  LinkDelay,
   ProcessControl,
   UnexpectedExit,
 } from '../../contracts/cluster.ts';
@@ -12,33 +11,29 @@ import type { Link, NodeId } from '../../contracts/names.ts';
 import { assert, defined } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
+import { ExitReporter } from '../exit-reporter.ts';
+import { SerialQueue } from '../serial-queue.ts';
 import type { NodeCommands } from './node-commands.ts';
 import { hasListener } from './port-holder.ts';
 import { commonHost, type PortLayout, portInUse } from './ports.ts';
-import { type DialerSpec, HOST, type NodeEvent } from './protocol.ts';
+import { type DialerSpec, HOST, type LinkFault, type NodeEvent } from './protocol.ts';
 import { SupervisorClient, SupervisorFailure } from './supervisor-client.ts';
 
 export interface LocalClusterParts extends NodeCommands {
   readonly layout: PortLayout;
-  /** Those of its nodes that belong to nobody until they are added; by default none. */
+  /** The nodes that are not initial members. By default there are none. */
   readonly spares?: readonly NodeId[];
   readonly logDir: string;
   readonly removeOnExit: readonly string[];
-  /** What keeps its ports for it; released when every node has ended. */
+  /** The port reservation, which is released after all nodes have exited. */
   readonly claimed?: AsyncDisposable | undefined;
-  /** What its nodes store. */
+  /** Access to the nodes' data files. */
   readonly files: FileControl;
 }
 
-type LinkFault =
-  | { readonly type: 'cut' }
-  | { readonly type: 'slow'; readonly delay: LinkDelay }
-  | { readonly type: 'throttle'; readonly bytesPerSecond: number }
-  | { readonly type: 'reset-every'; readonly everyNs: number };
-
 /**
- * Processes on this machine, with a proxy on every directed link between two nodes. Clients talk to
- * the nodes directly. A supervisor process runs the proxies and ends the nodes when the harness dies.
+ * A cluster of local processes with a proxy on every directed link. Clients connect to nodes
+ * directly. A supervisor process runs the proxies and kills the nodes if the harness dies.
  */
 export class LocalCluster implements Cluster {
   readonly nodes: readonly NodeId[];
@@ -47,88 +42,81 @@ export class LocalCluster implements Cluster {
   readonly links: LinkControl;
   readonly files: FileControl;
   readonly versions?: VersionControl;
-  readonly #parts: LocalClusterParts;
+  readonly #options: LocalClusterParts;
   readonly #supervisor: SupervisorClient;
-  readonly #listeners: ((exit: UnexpectedExit) => void)[];
-  readonly #unheard: UnexpectedExit[];
-  /** The last thing that was asked about each node, settled or not. */
-  readonly #turns = new Map<NodeId, Promise<unknown>>();
+  readonly #exits: ExitReporter;
+  readonly #queue = new SerialQueue();
   #nextFault = 1;
 
   private constructor(
-    parts: LocalClusterParts,
+    options: LocalClusterParts,
     supervisor: SupervisorClient,
-    exits: { listeners: ((exit: UnexpectedExit) => void)[]; unheard: UnexpectedExit[] },
+    exits: ExitReporter,
   ) {
-    this.#parts = parts;
+    this.#options = options;
     this.#supervisor = supervisor;
-    this.#listeners = exits.listeners;
-    this.#unheard = exits.unheard;
-    this.nodes = parts.layout.nodes.map(({ node }) => node);
-    this.spares = parts.spares ?? [];
-    this.files = parts.files;
-    if (parts.versions !== undefined) this.versions = parts.versions;
+    this.#exits = exits;
+    this.nodes = options.layout.nodes.map(({ node }) => node);
+    this.spares = options.spares ?? [];
+    this.files = options.files;
+    if (options.versions !== undefined) this.versions = options.versions;
     this.processes = {
-      pid: (node) => supervisor.pidOf(this.#known(node)),
-      kill: (node) => this.#inTurn(node, () => this.#signal('kill', node)),
-      stop: (node, graceNs) =>
-        this.#inTurn(node, () =>
-          supervisor.request({
-            type: 'end',
-            node: this.#known(node),
-            graceMs: graceNs / MILLISECOND,
-          }),
-        ),
-      start: (node) => this.#inTurn(node, () => this.#start(node)),
-      pause: (node) => this.#inTurn(node, () => this.#signal('pause', node)),
-      resume: (node) => this.#inTurn(node, () => this.#signal('resume', node)),
+      pid: (node) => supervisor.pidOf(this.#checkNode(node)),
+      kill: (node) => this.#queue.run(node, () => this.#signal('kill', node)),
+      stop: (node, graceNs) => {
+        const request = { type: 'end', graceMs: graceNs / MILLISECOND } as const;
+        return this.#queue.run(node, () =>
+          supervisor.request({ ...request, node: this.#checkNode(node) }),
+        );
+      },
+      start: (node) => this.#queue.run(node, () => this.#start(node)),
+      pause: (node) => this.#queue.run(node, () => this.#signal('pause', node)),
+      resume: (node) => this.#queue.run(node, () => this.#signal('resume', node)),
     };
     this.links = {
-      cut: (links) => this.#begin(links, { type: 'cut' }),
-      slow: (links, delay) => this.#begin(links, { type: 'slow', delay }),
-      reset: (links) => supervisor.request({ type: 'reset', links: this.#knownLinks(links) }),
-      resetEvery: (links, everyNs) => this.#begin(links, { type: 'reset-every', everyNs }),
-      throttle: (links, bytesPerSecond) => this.#begin(links, { type: 'throttle', bytesPerSecond }),
+      cut: (links) => this.#inject(links, { type: 'cut' }),
+      slow: (links, delay) => this.#inject(links, { type: 'slow', delay }),
+      reset: (links) => supervisor.request({ type: 'reset', links: this.#checkLinks(links) }),
+      resetEvery: (links, everyNs) => this.#inject(links, { type: 'reset-every', everyNs }),
+      throttle: (links, bytesPerSecond) =>
+        this.#inject(links, { type: 'throttle', bytesPerSecond }),
       healAll: async () => {
         await supervisor.request({ type: 'heal-all' });
       },
-      traffic: (link) => supervisor.request({ type: 'traffic', link: this.#knownLink(link) }),
+      traffic: (link) => supervisor.request({ type: 'traffic', link: this.#checkLink(link) }),
     };
   }
 
   /**
-   * Opens the proxies; starts no node yet.
+   * Opens the link proxies without starting any node.
    *
    * @throws UserError (`infrastructure`; GONG-E031 when a link's port is in use)
    */
-  static async open(parts: LocalClusterParts): Promise<LocalCluster> {
-    const listeners: ((exit: UnexpectedExit) => void)[] = [];
-    const unheard: UnexpectedExit[] = [];
+  static async open(options: LocalClusterParts): Promise<LocalCluster> {
+    const exits = new ExitReporter();
     const onNodeEvent = (event: NodeEvent): void => {
       if (event.type !== 'exited' || event.isExpected) return;
       const { node, code, signal, lastLines } = event;
-      const exit: UnexpectedExit = { node, code, signal, lastLines };
-      if (listeners.length === 0) unheard.push(exit);
-      for (const listener of listeners) listener(exit);
+      exits.report({ node, code, signal, lastLines });
     };
     const supervisor = await SupervisorClient.start({
-      logFile: join(parts.logDir, 'supervisor.log'),
-      removeOnExit: parts.removeOnExit,
+      logFile: join(options.logDir, 'supervisor.log'),
+      removeOnExit: options.removeOnExit,
       onNodeEvent,
     });
-    const cluster = new LocalCluster(parts, supervisor, { listeners, unheard });
-    const peerPorts = new Map(parts.layout.nodes.map(({ node, peerPort }) => [node, peerPort]));
-    const links = parts.layout.links.map((link) => ({
+    const cluster = new LocalCluster(options, supervisor, exits);
+    const peerPorts = new Map(options.layout.nodes.map(({ node, peerPort }) => [node, peerPort]));
+    const links = options.layout.links.map((link) => ({
       ...link,
       targetPort: defined(peerPorts.get(link.to), 'every link ends at a node'),
     }));
     try {
-      await supervisor.request({ type: 'open', links, dialer: dialerOf(parts.layout) });
+      await supervisor.request({ type: 'open', links, dialer: buildDialerSpec(options.layout) });
       return cluster;
     } catch (error) {
       await cluster[Symbol.asyncDispose]();
       if (!(error instanceof SupervisorFailure) || error.port === undefined) throw error;
-      throw await portInUse(error.port, parts.layout, error);
+      throw await portInUse(error.port, options.layout, error);
     }
   }
 
@@ -136,49 +124,38 @@ export class LocalCluster implements Cluster {
     return `http://${HOST}:${this.#portsOf(node).clientPort}`;
   }
 
-  /** For the manifest, and for whoever wants to see the guardian at work. */
+  /** The supervisor's pid, for the run manifest and for tests. */
   get supervisorPid(): number | undefined {
     return this.#supervisor.pid;
   }
 
   /**
-   * Exits from before the first listener are kept for it. When the supervisor dies, every node that
-   * ran is reported once it is gone, with neither code nor signal: nobody saw how it ended.
+   * Earlier exits are delivered to the first listener. If the supervisor dies, each running node is
+   * reported after it exits, with an unknown (null) code and signal.
    */
   onUnexpectedExit(listener: (exit: UnexpectedExit) => void): void {
-    this.#listeners.push(listener);
-    const kept = this.#unheard.splice(0);
-    queueMicrotask(() => {
-      for (const exit of kept) listener(exit);
-    });
+    this.#exits.listen(listener);
   }
 
-  /** Stops everything; resolves when no process is left. May be called at any time, and again. */
+  /** Stops all processes and waits for their exit. Safe to call at any time, and repeatedly. */
   async [Symbol.asyncDispose](): Promise<void> {
     try {
       await this.#supervisor[Symbol.asyncDispose]();
     } finally {
-      await this.#parts.claimed?.[Symbol.asyncDispose]();
+      await this.#options.claimed?.[Symbol.asyncDispose]();
     }
-  }
-
-  /** One after the other for each node: a kill that follows a start finds the process it started. */
-  #inTurn<T>(node: NodeId, action: () => Promise<T>): Promise<T> {
-    const before = this.#turns.get(node) ?? Promise.resolve();
-    const turn = before.then(action, action);
-    this.#turns.set(node, turn);
-    return turn;
   }
 
   async #start(node: NodeId): Promise<void> {
     const ports = this.#portsOf(node);
-    // Somebody may have taken a port while the node was down; its own error would be hard to find.
+    // Another process may have taken a port while the node was down. Report that clearly.
     for (const port of [ports.clientPort, ports.peerPort]) {
       if (!(await hasListener(port))) continue;
-      throw await portInUse(port, this.#parts.layout, new Error(`${HOST}:${port} is listened on`));
+      const cause = new Error(`another process is listening on ${HOST}:${port}`);
+      throw await portInUse(port, this.#options.layout, cause);
     }
-    const spec = defined(this.#parts.specs.get(node), 'every node has a way to start it');
-    const logFile = join(this.#parts.logDir, `${node}.log`);
+    const spec = defined(this.#options.specs.get(node), 'every node has a launch spec');
+    const logFile = join(this.#options.logDir, `${node}.log`);
     try {
       await this.#supervisor.request({ type: 'start', node, spec, logFile });
     } catch (error) {
@@ -188,7 +165,7 @@ export class LocalCluster implements Cluster {
         code: 'GONG-E035',
         what: `node ${node} could not be started`,
         why: error.message,
-        fix: `check that ${spec.command} exists and may be executed`,
+        fix: `check that ${spec.command} exists and is executable`,
         log: logFile,
         cause: error,
       });
@@ -196,17 +173,17 @@ export class LocalCluster implements Cluster {
   }
 
   async #signal(type: 'kill' | 'pause' | 'resume', node: NodeId): Promise<void> {
-    await this.#supervisor.request({ type, node: this.#known(node) });
+    await this.#supervisor.request({ type, node: this.#checkNode(node) });
   }
 
-  /** A fault of the links, in force until disposal. */
-  async #begin(links: readonly Link[], what: LinkFault): Promise<AsyncDisposable> {
+  /** Injects a link fault, which stays active until the result is disposed. */
+  async #inject(links: readonly Link[], what: LinkFault): Promise<AsyncDisposable> {
     const fault = this.#nextFault++;
-    await this.#supervisor.request({ ...what, fault, links: this.#knownLinks(links) });
+    await this.#supervisor.request({ ...what, fault, links: this.#checkLinks(links) });
     let healing: Promise<null> | undefined;
     return {
       [Symbol.asyncDispose]: async () => {
-        // A cluster that was stopped in order has no links left to heal.
+        // A cluster that is shutting down has no links left to heal.
         if (this.#supervisor.isEnding) return;
         healing ??= this.#supervisor.request({ type: 'heal', fault });
         await healing;
@@ -215,25 +192,25 @@ export class LocalCluster implements Cluster {
   }
 
   #portsOf(node: NodeId): PortLayout['nodes'][number] {
-    const ports = this.#parts.layout.nodes.find((entry) => entry.node === node);
-    return defined(ports, `there is no node ${node}`);
+    const ports = this.#options.layout.nodes.find((entry) => entry.node === node);
+    return defined(ports, `unknown node ${node}`);
   }
 
-  #known(node: NodeId): NodeId {
+  #checkNode(node: NodeId): NodeId {
     return this.#portsOf(node).node;
   }
 
-  #knownLinks(links: readonly Link[]): readonly Link[] {
-    return links.map((link) => this.#knownLink(link));
+  #checkLinks(links: readonly Link[]): readonly Link[] {
+    return links.map((link) => this.#checkLink(link));
   }
 
-  #knownLink({ from, to }: Link): Link {
+  #checkLink({ from, to }: Link): Link {
     assert(from !== to, `a node has no link to itself: ${from}`);
-    return { from: this.#known(from), to: this.#known(to) };
+    return { from: this.#checkNode(from), to: this.#checkNode(to) };
   }
 }
 
-function dialerOf({ nodes, dialerPort }: PortLayout): DialerSpec {
+function buildDialerSpec({ nodes, dialerPort }: PortLayout): DialerSpec {
   const names = nodes.map(({ node }) => node);
   return {
     port: dialerPort,

@@ -3,15 +3,15 @@ import path from 'node:path';
 import type { FileControl } from '../../contracts/cluster.ts';
 
 /**
- * The files of nodes that run on this machine. What is taken away waits beside their data.
+ * Gives access to local nodes' files. Removed files are stashed in `<node>.away`.
  *
- * @param dataDir - holds a directory for each node, called as it is
+ * @param dataDir - contains one directory per node, named after the node
  */
 export function filesIn(dataDir: string): FileControl {
   return {
     async open(node) {
       const root = path.join(dataDir, node);
-      const away = path.join(dataDir, `${node}.away`);
+      const stash = path.join(dataDir, `${node}.away`);
       const move = async (file: string, from: string, to: string): Promise<void> => {
         await mkdir(path.dirname(path.join(to, file)), { recursive: true });
         await rename(path.join(from, file), path.join(to, file));
@@ -36,8 +36,8 @@ export function filesIn(dataDir: string): FileControl {
           await using handle = await open(path.join(root, file), 'r+');
           await handle.write(bytes, 0, bytes.length, at);
         },
-        takeAway: (file) => move(file, root, away),
-        putBack: (file) => move(file, away, root),
+        takeAway: (file) => move(file, root, stash),
+        putBack: (file) => move(file, stash, root),
         [Symbol.asyncDispose]: async () => {},
       };
     },

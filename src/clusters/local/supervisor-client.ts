@@ -17,15 +17,15 @@ import type {
 import { withTimeLimit } from './time-limit.ts';
 
 const READY_LIMIT_MS = 20_000;
-/** More than the supervisor itself allows a node to die in. */
-const ANSWER_LIMIT_MS = 60_000;
+/** This must exceed the time that the supervisor allows a node to exit. */
+const RESPONSE_LIMIT_MS = 60_000;
 const STOP_GRACE_MS = 2_000;
 const LAST_RESORT_LIMIT_MS = 25_000;
 
-/** The supervisor refused, or failed at, what it was asked. */
+/** The supervisor responded to a request with an error. */
 export class SupervisorFailure extends Error {
   override readonly name = 'SupervisorFailure';
-  /** The operating system's word for it, such as `EADDRINUSE`. */
+  /** The system error code, such as `EADDRINUSE`. */
   readonly errno: string | undefined;
   readonly port: number | undefined;
 
@@ -38,19 +38,16 @@ export class SupervisorFailure extends Error {
 
 export interface SupervisorOptions {
   readonly logFile: string;
-  /** Directories that it deletes when the harness dies. */
+  /** Directories that the supervisor deletes if the harness dies. */
   readonly removeOnExit: readonly string[];
   /**
-   * Hears of every node that comes or goes, in order; also of those that go because the supervisor
-   * died: as unexpected, with neither code nor signal.
+   * Called in order for each node start and exit. If the supervisor dies, its nodes are reported as
+   * unexpected exits without a code or signal.
    */
   readonly onNodeEvent: (event: NodeEvent) => void;
 }
 
-/**
- * The harness's end of the channel to a supervisor, which it starts and ends. It knows every node's
- * pid, so that no node outlives a supervisor that is killed itself.
- */
+/** Starts, calls and stops a supervisor. Tracks node pids, to kill them if the supervisor dies. */
 export class SupervisorClient implements AsyncDisposable {
   readonly #child: ChildProcess;
   readonly #logFile: string;
@@ -60,7 +57,7 @@ export class SupervisorClient implements AsyncDisposable {
   readonly #ready = Promise.withResolvers<void>();
   readonly #exited = Promise.withResolvers<void>();
   #nextId = 1;
-  #isEnding = false;
+  #isShuttingDown = false;
   #exitText: string | undefined;
   #disposal: Promise<void> | undefined;
 
@@ -69,7 +66,7 @@ export class SupervisorClient implements AsyncDisposable {
     this.#onNodeEvent = options.onNodeEvent;
     const log = openSync(options.logFile, 'a');
     try {
-      // Detached: in a session of its own, no Ctrl-C on a terminal reaches it or its nodes.
+      // A detached session keeps Ctrl-C from reaching the supervisor and its nodes.
       this.#child = spawn(
         process.execPath,
         [fileURLToPath(new URL('./supervisor.ts', import.meta.url)), ...options.removeOnExit],
@@ -79,37 +76,36 @@ export class SupervisorClient implements AsyncDisposable {
       closeSync(log);
     }
     this.#child.on('message', (message) => {
-      // Our own supervisor, of the same version: its messages are what their types say.
+      // The supervisor is the same version of Gong, so its messages need no validation.
       this.#receive(message as FromSupervisor);
     });
     this.#child.on('error', (error) => {
       // Without a pid there will be no `exit` event.
-      if (this.#child.pid === undefined) this.#hasExited(`did not start: ${error.message}`);
+      if (this.#child.pid === undefined) this.#handleExit(`did not start: ${error.message}`);
     });
     this.#child.on('exit', (code, signal) => {
-      this.#hasExited(signal === null ? `ended with code ${code}` : `was ended by ${signal}`);
+      this.#handleExit(signal === null ? `exited with code ${code}` : `was killed by ${signal}`);
     });
-    // Messages that the supervisor sent before it ended may come after the news of its end; when the
-    // channel closes there are no more.
+    // Messages may still arrive after the exit event, but not after the channel closes.
     this.#child.on('disconnect', () => {
-      this.#isLost();
+      this.#handleLoss();
     });
-    this.#ready.promise.catch(() => {}); // whoever waits for it hears of it
+    this.#ready.promise.catch(() => {}); // `start` handles the rejection.
   }
 
-  /**
-   * Starts a supervisor; resolves when it is on guard.
-   *
-   * @throws UserError (`infrastructure`)
-   */
+  /** Starts a supervisor and resolves when it is ready. @throws UserError (`infrastructure`) */
   static async start(options: SupervisorOptions): Promise<SupervisorClient> {
     const client = new SupervisorClient(options);
     try {
-      await withTimeLimit(client.#ready.promise, READY_LIMIT_MS, 'the supervisor was not ready');
+      await withTimeLimit(
+        client.#ready.promise,
+        READY_LIMIT_MS,
+        'the supervisor did not become ready',
+      );
       return client;
     } catch (error) {
       await client[Symbol.asyncDispose]();
-      throw error instanceof UserError ? error : client.#failed(error);
+      throw error instanceof UserError ? error : client.#supervisorError(error);
     }
   }
 
@@ -117,44 +113,44 @@ export class SupervisorClient implements AsyncDisposable {
     return this.#child.pid;
   }
 
-  /** True from the beginning of its disposal. */
+  /** True once disposal has started. */
   get isEnding(): boolean {
-    return this.#isEnding;
+    return this.#isShuttingDown;
   }
 
-  /** The node's process, as far as has been reported. */
+  /** Returns the node's last reported pid, or undefined if the node is down. */
   pidOf(node: NodeId): number | undefined {
     return this.#running.get(node)?.pid;
   }
 
   /**
-   * @throws SupervisorFailure when it answers with an error
-   * @throws UserError (`infrastructure`) when it is gone, or does not answer in time
+   * @throws SupervisorFailure when the supervisor responds with an error
+   * @throws UserError (`infrastructure`) when the supervisor has exited or times out
    */
   async request<R extends Request>(request: R): Promise<ResultOf<R>> {
-    const isTooLate = this.#isEnding && request.type !== 'stop';
-    if (isTooLate || this.#exitText !== undefined) throw this.#failed(undefined);
+    const isTooLate = this.#isShuttingDown && request.type !== 'stop';
+    if (isTooLate || this.#exitText !== undefined) throw this.#supervisorError(undefined);
     const id = this.#nextId++;
     const waiting = Promise.withResolvers<SupervisorResult>();
     this.#waiting.set(id, waiting);
     const message: ToSupervisor = { id, request };
     this.#child.send(message, (error) => {
-      if (error) waiting.reject(this.#failed(error));
+      if (error) waiting.reject(this.#supervisorError(error));
     });
     try {
-      const what = `the supervisor did not answer to '${request.type}'`;
-      // The protocol pairs each request's type with this type of answer.
-      return (await withTimeLimit(waiting.promise, ANSWER_LIMIT_MS, what)) as ResultOf<R>;
+      const what = `the supervisor did not respond to '${request.type}'`;
+      // The protocol determines the response type from the request type.
+      return (await withTimeLimit(waiting.promise, RESPONSE_LIMIT_MS, what)) as ResultOf<R>;
     } catch (error) {
       if (error instanceof SupervisorFailure || error instanceof UserError) throw error;
-      throw this.#failed(error);
+      throw this.#supervisorError(error);
     } finally {
       this.#waiting.delete(id);
     }
   }
 
   /**
-   * Stops nodes and supervisor, and resolves when none of them runs any more.
+   * Stops the nodes and the supervisor, and resolves when all have exited.
    *
    * @throws UserError (`infrastructure`) when a process survives SIGKILL
    */
@@ -164,17 +160,25 @@ export class SupervisorClient implements AsyncDisposable {
   }
 
   async #dispose(): Promise<void> {
-    this.#isEnding = true;
+    this.#isShuttingDown = true;
     try {
       await this.request({ type: 'stop', graceMs: STOP_GRACE_MS });
-      await withTimeLimit(this.#exited.promise, LAST_RESORT_LIMIT_MS, 'the supervisor did not end');
+      await withTimeLimit(
+        this.#exited.promise,
+        LAST_RESORT_LIMIT_MS,
+        'the supervisor did not exit',
+      );
     } catch {
-      // It is dead, or deaf, or could not end a node: then from here, by pid.
+      // The supervisor is dead, hung or failed to stop a node, so kill the processes by pid.
       if (this.#exitText === undefined) this.#child.kill('SIGKILL');
     }
     await this.#killLeftovers();
     if (this.#child.pid !== undefined) {
-      await withTimeLimit(this.#exited.promise, LAST_RESORT_LIMIT_MS, 'the supervisor did not end');
+      await withTimeLimit(
+        this.#exited.promise,
+        LAST_RESORT_LIMIT_MS,
+        'the supervisor did not exit',
+      );
     }
   }
 
@@ -201,21 +205,21 @@ export class SupervisorClient implements AsyncDisposable {
     }
   }
 
-  #hasExited(text: string): void {
+  #handleExit(text: string): void {
     this.#exitText = text;
-    const error = this.#failed(undefined);
+    const error = this.#supervisorError(undefined);
     this.#ready.reject(error);
     for (const waiting of this.#waiting.values()) waiting.reject(error);
     this.#exited.resolve();
-    this.#isLost();
+    this.#handleLoss();
   }
 
-  #isLost(): void {
-    // A node that survives SIGKILL is found, and told of, again at disposal.
-    if (!this.#isEnding) void this.#killLeftovers().catch(() => {});
+  #handleLoss(): void {
+    // Disposal retries and reports any node that survives SIGKILL.
+    if (!this.#isShuttingDown) void this.#killLeftovers().catch(() => {});
   }
 
-  /** The nodes of a dead supervisor end when they see their stdin closed, unless they are stopped. */
+  /** Kills a dead supervisor's nodes, because paused ones cannot notice that stdin has closed. */
   async #killLeftovers(): Promise<void> {
     const survivors: number[] = [];
     const kill = async (node: NodeId, identity: ProcessIdentity): Promise<void> => {
@@ -223,7 +227,7 @@ export class SupervisorClient implements AsyncDisposable {
         survivors.push(identity.pid);
       } else if (this.#running.delete(node)) {
         const { pid } = identity;
-        const isExpected = this.#isEnding;
+        const isExpected = this.#isShuttingDown;
         const unseen = { code: null, signal: null, isExpected, lastLines: [] };
         this.#onNodeEvent({ type: 'exited', node, pid, ...unseen });
       }
@@ -234,21 +238,22 @@ export class SupervisorClient implements AsyncDisposable {
       kind: 'infrastructure',
       code: 'GONG-E036',
       what: `processes of the local cluster are still alive: pid ${survivors.join(', ')}`,
-      why: `SIGKILL did not end them within ${LAST_RESORT_LIMIT_MS / 1000} s`,
-      fix: 'look at their state with ps; a process in state D waits for a disk',
+      why: `they did not exit within ${LAST_RESORT_LIMIT_MS / 1000} s of SIGKILL`,
+      fix: 'check their state with ps; a process in state D is waiting for disk I/O',
       log: this.#logFile,
     });
   }
 
-  #failed(cause: unknown): UserError {
-    const state = this.#exitText ?? (this.#isEnding ? 'is ending' : 'does not answer');
-    const why = this.#isEnding ? 'the cluster has been stopped' : 'nobody asked it to end';
+  #supervisorError(cause: unknown): UserError {
+    const state =
+      this.#exitText ?? (this.#isShuttingDown ? 'is shutting down' : 'is not responding');
+    const why = this.#isShuttingDown ? 'the cluster has been stopped' : 'no shutdown was requested';
     return new UserError({
       kind: 'infrastructure',
       code: 'GONG-E036',
       what: `the supervisor of the local cluster ${state}`,
       why: cause instanceof Error ? cause.message : why,
-      fix: 'run again; if its log ends in an error, that is a bug in Gong',
+      fix: 'run again; an error at the end of the log indicates a bug in Gong',
       log: this.#logFile,
       cause,
     });

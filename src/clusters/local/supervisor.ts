@@ -1,7 +1,6 @@
 /**
- * The supervisor of a local cluster, a process of its own, started by the harness: it runs the link
- * proxies (away from the clients' event loop), is the parent of the nodes, and guards them: when the
- * harness is gone, whatever ended it, it kills every node by pid and ends.
+ * The supervisor process of a local cluster. It runs the link proxies outside the clients' event
+ * loop and is the parent of the nodes. If the harness dies, it kills all nodes and exits.
  */
 import { rm } from 'node:fs/promises';
 import { assertNever } from '../../lib/assert.ts';
@@ -15,17 +14,17 @@ import type {
   ToSupervisor,
 } from './protocol.ts';
 
-/** How long the guardian waits for killed nodes before it leaves them to the kernel. */
-const GONE_LIMIT_MS = 25_000;
+/** The time to wait for killed nodes before exiting anyway. */
+const EXIT_LIMIT_MS = 25_000;
 
 const links = new LinkTable();
 const nodes = new NodeProcesses(send);
-/** From the command line, so that it knows of them before anything can go wrong. */
+/** Passed on the command line, so that cleanup works even before the first message. */
 const removeOnExit: readonly string[] = process.argv.slice(2);
 let isEnding = false;
 
 function send(message: FromSupervisor): void {
-  // When the channel is closed the guardian acts on that; the message belongs to nobody.
+  // A send error means that the channel closed, which the `disconnect` handler deals with.
   if (process.connected) process.send?.(message, undefined, undefined, () => {});
 }
 
@@ -35,16 +34,12 @@ async function handle(request: Request): Promise<SupervisorResult> {
       await nodes.start(request.node, request.spec, request.logFile);
       return null;
     case 'kill':
-      await nodes.kill(request.node);
+    case 'pause':
+    case 'resume':
+      await nodes[request.type](request.node);
       return null;
     case 'end':
       return nodes.end(request.node, request.graceMs);
-    case 'pause':
-      await nodes.pause(request.node);
-      return null;
-    case 'resume':
-      await nodes.resume(request.node);
-      return null;
     case 'stop':
       await nodes.stopAll(request.graceMs);
       await links[Symbol.asyncDispose]();
@@ -64,7 +59,7 @@ async function handle(request: Request): Promise<SupervisorResult> {
   }
 }
 
-async function answer({ id, request }: ToSupervisor): Promise<void> {
+async function respond({ id, request }: ToSupervisor): Promise<void> {
   let message: FromSupervisor;
   try {
     message = { type: 'done', id, result: await handle(request) };
@@ -75,7 +70,7 @@ async function answer({ id, request }: ToSupervisor): Promise<void> {
     send(message);
     return;
   }
-  // The last word: nothing is left to guard.
+  // All nodes have stopped, so exit after this response.
   isEnding = true;
   process.send?.(message, undefined, undefined, () => process.exit(0));
 }
@@ -90,13 +85,13 @@ function toFailure(error: unknown): Failure {
   };
 }
 
-/** Kills every node and ends; directories go only when nobody is left who might want to read them. */
-async function end(options: { harnessIsGone: boolean; exitCode: number }): Promise<void> {
+/** Kills all nodes and exits. Directories are removed only if the harness has died. */
+async function shutDown(options: { harnessIsGone: boolean; exitCode: number }): Promise<void> {
   if (isEnding) return;
   isEnding = true;
   nodes.killAllNow();
   try {
-    await nodes.waitUntilGone(GONE_LIMIT_MS);
+    await nodes.waitUntilGone(EXIT_LIMIT_MS);
     if (options.harnessIsGone) {
       for (const directory of removeOnExit) await rm(directory, { recursive: true, force: true });
     }
@@ -105,25 +100,21 @@ async function end(options: { harnessIsGone: boolean; exitCode: number }): Promi
   }
 }
 
-process.on('disconnect', () => {
-  void end({ harnessIsGone: true, exitCode: 0 });
-});
+process.on('disconnect', () => void shutDown({ harnessIsGone: true, exitCode: 0 }));
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-  process.on(signal, () => {
-    void end({ harnessIsGone: false, exitCode: 0 });
-  });
+  process.on(signal, () => void shutDown({ harnessIsGone: false, exitCode: 0 }));
 }
 process.on('uncaughtException', (error) => {
   process.stderr.write(`${error.stack ?? error.message}\n`);
-  void end({ harnessIsGone: false, exitCode: 70 });
+  void shutDown({ harnessIsGone: false, exitCode: 70 });
 });
 process.on('message', (message) => {
-  // The other end is Gong's own, of the same version: its messages are what their types say.
-  void answer(message as ToSupervisor);
+  // The harness is the same version of Gong, so its messages need no validation.
+  void respond(message as ToSupervisor);
 });
 if (process.connected) {
   send({ type: 'ready' });
 } else {
-  // The harness died while this file was being loaded, before anyone listened to `disconnect`.
-  void end({ harnessIsGone: true, exitCode: 0 });
+  // The harness died while this module was loading, before the `disconnect` handler existed.
+  void shutDown({ harnessIsGone: true, exitCode: 0 });
 }

@@ -1,26 +1,26 @@
 import type { HttpRequest } from '../../contracts/target.ts';
 import type { Attempted } from '../../raft/client/session-client.ts';
 import type { Connection } from '../http/connection.ts';
-import { isDefinite } from './errors.ts';
+import { tryParseJson } from '../responses.ts';
 
-/** A key's entry: its text, and the number of its last change. */
-interface Entry {
+/** A key's value and the Raft index of its last modification. */
+interface KeyEntry {
   readonly value: string | null;
-  /** 0 while there is none, as Consul's compare-and-set has it. */
+  /** 0 for a missing key, as Consul's compare-and-set expects. */
   readonly modifyIndex: number;
   /** Present while a session holds the key's lock. */
   readonly holder?: { readonly session: string; readonly lockIndex: number };
 }
 
-type Answered =
+type ApiResult =
   | { readonly type: 'answer'; readonly status: number; readonly body: string }
   | { readonly type: 'refused' | 'unknown'; readonly error: string };
 
-/** The result of a transaction: the entries that it returned, or the reason why it was rolled back. */
-type Transacted =
+/** The entries that a transaction returned, or the reason for its rollback. */
+type TransactionResult =
   | { readonly type: 'committed'; readonly results: readonly TxnResult[] }
   | { readonly type: 'rolled-back'; readonly error: string }
-  | Exclude<Answered, { readonly type: 'answer' }>;
+  | Exclude<ApiResult, { readonly type: 'answer' }>;
 
 interface TxnResult {
   readonly KV?: { readonly LockIndex?: unknown };
@@ -31,7 +31,7 @@ interface TxnResponse {
   readonly Errors?: readonly { readonly What?: unknown }[];
 }
 
-/** The HTTP API of one server. No request is repeated. `endMs` is a deadline on `performance.now()`. */
+/** A client for one server's HTTP API, without retries. `endMs` is a `performance.now()` time. */
 export class Api {
   readonly #connection: Connection;
 
@@ -43,38 +43,40 @@ export class Api {
     key: string,
     readMode: string,
     endMs: number,
-  ): Promise<Entry | Exclude<Answered, { readonly type: 'answer' }>> {
+  ): Promise<KeyEntry | Exclude<ApiResult, { readonly type: 'answer' }>> {
     const mode = readMode === 'default' ? '' : `?${readMode}`;
-    const answer = await this.ask({ method: 'GET', path: `${pathOf(key)}${mode}` }, endMs);
-    if (answer.type !== 'answer') return answer;
-    if (answer.status === 404) return { value: null, modifyIndex: 0 };
-    return entryIn(answer.body) ?? { type: 'unknown', error: 'an answer that holds no entry' };
+    const reply = await this.send({ method: 'GET', path: `${pathOf(key)}${mode}` }, endMs);
+    if (reply.type !== 'answer') return reply;
+    if (reply.status === 404) return { value: null, modifyIndex: 0 };
+    return (
+      parseEntry(reply.body) ?? { type: 'unknown', error: 'the response contains no key entry' }
+    );
   }
 
-  /** Applies all of these key-value operations atomically, or none. */
-  async transact(operations: readonly object[], endMs: number): Promise<Transacted> {
+  /** Applies the key-value operations atomically. */
+  async transact(operations: readonly object[], endMs: number): Promise<TransactionResult> {
     const body = JSON.stringify(operations.map((KV) => ({ KV })));
-    const answer = await this.ask({ method: 'PUT', path: '/v1/txn', body }, endMs);
-    if (answer.type !== 'answer') return answer;
-    const response = parse(answer.body) as TxnResponse | null | undefined;
+    const reply = await this.send({ method: 'PUT', path: '/v1/txn', body }, endMs);
+    if (reply.type !== 'answer') return reply;
+    const response = tryParseJson(reply.body) as TxnResponse | null | undefined;
     const error = response?.Errors?.[0]?.What;
     if (typeof error === 'string') return { type: 'rolled-back', error };
     const results = response?.Results;
-    if (answer.status !== 200 || results === undefined) return unexpected(answer.body);
+    if (reply.status !== 200 || results === undefined) return unexpected(reply.body);
     return { type: 'committed', results: Array.isArray(results) ? results : [] };
   }
 
-  async ask(request: HttpRequest, endMs: number): Promise<Answered> {
+  async send(request: HttpRequest, endMs: number): Promise<ApiResult> {
     const leftNs = (endMs - performance.now()) * 1e6;
-    if (leftNs <= 0) return { type: 'refused', error: 'not sent in time' };
+    if (leftNs <= 0) return { type: 'refused', error: 'timed out before sending' };
     const result = await this.#connection.exchange(request, leftNs);
     if (result.type === 'never-sent') return { type: 'refused', error: result.error };
     if (result.type === 'maybe-sent') return { type: 'unknown', error: result.error };
     const { status, body } = result;
     if (status === 200) return result;
-    // The transaction was rolled back, and the body says why.
+    // The transaction was rolled back, and the body contains the reason.
     if (status === 409 && request.path === '/v1/txn') return result;
-    // Without a text: the key is absent. A proxy that knows no such path has something to say.
+    // An empty 404 means a missing key. A proxy's 404 for an unknown path has a body.
     if (status === 404 && request.method === 'GET' && body === '') return result;
     const error = `${status} ${body.trim().slice(0, 200)}`;
     return { type: isDefinite(body) ? 'refused' : 'unknown', error };
@@ -89,26 +91,47 @@ export function pathOf(key: string): string {
   return `/v1/kv/${encodeURIComponent(key)}`;
 }
 
-/** An answer that cannot be read leaves the outcome open. */
+/** An unparsable response leaves the outcome unknown. */
 export function unexpected(body: string): { readonly type: 'unknown'; readonly error: string } {
-  return { type: 'unknown', error: `an unexpected answer: ${body.slice(0, 200)}` };
+  return { type: 'unknown', error: `unexpected response: ${body.slice(0, 200)}` };
 }
 
-/** Undefined when the body is no JSON. */
-export function parse(body: string): unknown {
-  try {
-    return JSON.parse(body);
-  } catch {
-    return undefined;
-  }
-}
-
-function entryIn(body: string): Entry | undefined {
-  const entries = parse(body) as readonly Readonly<Record<string, unknown>>[] | undefined;
+function parseEntry(body: string): KeyEntry | undefined {
+  const entries = tryParseJson(body) as readonly Readonly<Record<string, unknown>>[] | undefined;
   const { Value, ModifyIndex: modifyIndex, Session: session, LockIndex } = entries?.[0] ?? {};
   if (typeof modifyIndex !== 'number') return undefined;
-  // An empty text is null there.
+  // Consul returns null for an empty value.
   const value = typeof Value === 'string' ? Buffer.from(Value, 'base64').toString() : '';
   if (typeof session !== 'string' || session === '') return { value, modifyIndex };
   return { value, modifyIndex, holder: { session, lockIndex: Number(LockIndex) } };
+}
+
+/**
+ * Errors that prove that a request did not and will not take effect, each with its reason. After
+ * any other error, including unknown ones, it may have. Sources: `agent/consul/rpc.go` of Consul
+ * 1.8 and `raft.go` of hashicorp/raft.
+ *
+ * These errors sound definite but are not:
+ * - "leadership lost while committing log": the entry is in logs; the next leader may commit it.
+ * - "rpc error making call: EOF", "… connection reset by peer", "… i/o deadline reached": the
+ *   leader may have received the request before the connection broke.
+ */
+const DEFINITE_ERRORS: ReadonlyMap<string, string> = new Map([
+  ['No cluster leader', 'the request was not forwarded to any server'],
+  ['Raft leader not found in server lookup mapping', 'the request was not forwarded to any server'],
+  ['node is not the leader', 'Raft rejected the request before appending it to any log'],
+]);
+
+/** The prefix that a server adds to an error from the leader. */
+const FORWARDED_PREFIX = 'rpc error making call: ';
+/** The server had no connection to the leader, so it could not forward the request. */
+const NOT_FORWARDED_PREFIX = 'rpc error getting client: ';
+
+/** Returns whether this error proves that the request did not take effect. */
+function isDefinite(text: string): boolean {
+  const own = text.trim();
+  if (own.startsWith(NOT_FORWARDED_PREFIX)) return true;
+  return DEFINITE_ERRORS.has(
+    own.startsWith(FORWARDED_PREFIX) ? own.slice(FORWARDED_PREFIX.length) : own,
+  );
 }

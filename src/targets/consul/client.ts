@@ -1,22 +1,24 @@
 import type { Client, Served } from '../../contracts/client.ts';
 import type { ConnectOptions, HttpRequest } from '../../contracts/target.ts';
-import { UserError } from '../../lib/user-error.ts';
 import { type Call, callOf } from '../../raft/client/calls.ts';
 import { type Attempted, completionAs } from '../../raft/client/session-client.ts';
 import { Connection } from '../http/connection.ts';
+import { unsupportedOperationError } from '../unsupported-operation.ts';
 import { Api, done, pathOf, unexpected } from './api.ts';
 import { Locks } from './locks.ts';
 
+export const MODELS: readonly string[] = ['register', 'cas-register', 'lease-lock'];
+const TARGET = { target: 'consul', code: 'GONG-E404', models: MODELS };
+
 const CONFLICT: Attempted = {
   type: 'refused',
-  error: 'somebody else changed the key after it was read',
+  error: 'another client changed the key after it was read',
 };
 
-/** What a client needs to know about its server. */
 export interface Server {
-  /** Who answers stale reads. Any other request may be handed on to the leader. */
+  /** Returns the name of the server, which serves stale reads. Other requests may be forwarded. */
   readonly nameOf: () => string | undefined;
-  /** The shortest time to live that it accepts for a session. */
+  /** The minimum session TTL that the server accepts. */
   readonly sessionSecondsMin: number;
 }
 
@@ -26,7 +28,7 @@ export function connectTo(
   server: Server,
 ): Client {
   const connection = new Connection(url);
-  const requests = new Requests(new Api(connection), readMode, server);
+  const requests = new ConsulOperations(new Api(connection), readMode, server);
   return {
     async invoke(invocation, deadlineNs) {
       const call = callOf(model, invocation);
@@ -34,14 +36,14 @@ export function connectTo(
         call === undefined
           ? undefined
           : requests.attempt(call, performance.now() + deadlineNs / 1e6);
-      if (attempted === undefined) throw notKnown(invocation.f, model);
+      if (attempted === undefined) throw unsupportedOperationError(invocation, model, TARGET);
       return completionAs(model, invocation, await attempted);
     },
     [Symbol.asyncDispose]: () => connection[Symbol.asyncDispose](),
   };
 }
 
-class Requests {
+class ConsulOperations {
   readonly #api: Api;
   readonly #locks: Locks;
   readonly #readMode: string;
@@ -54,12 +56,12 @@ class Requests {
     this.#nameOf = nameOf;
   }
 
-  /** Undefined for what Consul's keys cannot do. */
+  /** Returns undefined for an operation that Consul's key-value store does not support. */
   attempt(call: Call, endMs: number): Promise<Attempted> | undefined {
     if (call.type === 'read') return call.of === 'value' ? this.#read(call.key, endMs) : undefined;
     const { command } = call;
-    if (command.type === 'put') return this.#change(putOf(command.key, command.value), endMs);
-    if (command.type === 'delete') return this.#change(deletionOf(command.key), endMs);
+    if (command.type === 'put') return this.#change(putRequest(command.key, command.value), endMs);
+    if (command.type === 'delete') return this.#change(deleteRequest(command.key), endMs);
     if (command.type === 'acquire' || command.type === 'renew' || command.type === 'release') {
       return this.#locks.attempt(command, endMs);
     }
@@ -74,17 +76,17 @@ class Requests {
     return { type: 'ok', value: read.value, applied: true, served };
   }
 
-  /** A write without a condition. */
+  /** Sends an unconditional write. */
   async #change(request: HttpRequest, endMs: number): Promise<Attempted> {
-    const answer = await this.#api.ask(request, endMs);
-    if (answer.type !== 'answer') return answer;
-    if (answer.body.trim() === 'true') return done(true);
-    return unexpected(answer.body);
+    const response = await this.#api.send(request, endMs);
+    if (response.type !== 'answer') return response;
+    if (response.body.trim() === 'true') return done(true);
+    return unexpected(response.body);
   }
 
   /**
-   * Consul compares the number of the last change, and not the value. So the value is read first, always
-   * `consistent`: what is found there is an observation. Neither request is repeated.
+   * Consul compares modify indexes instead of values, so the value is read first. The read is
+   * always `consistent`, because a mismatch is recorded as an observation. Nothing is retried.
    */
   async #compareAndSet(
     {
@@ -95,17 +97,18 @@ class Requests {
     endMs: number,
   ): Promise<Attempted> {
     const read = await this.#api.entry(key, 'consistent', endMs);
-    // Only a read came to nothing: the key was not to be changed yet.
-    if ('error' in read) return { type: 'refused', error: `not compared: ${read.error}` };
+    // Only the read failed, so the key was certainly not changed.
+    if ('error' in read)
+      return { type: 'refused', error: `read before compare-and-set failed: ${read.error}` };
     if (read.value !== from) return done(false);
     if (to === null)
       return from === null ? done(true) : this.#deleteVersion(key, read.modifyIndex, endMs);
-    const request = putOf(key, to);
+    const request = putRequest(key, to);
     const path = `${request.path}?cas=${read.modifyIndex}`;
-    const answer = await this.#api.ask({ ...request, path }, endMs);
-    if (answer.type !== 'answer') return answer;
-    if (answer.body.trim() === 'true') return done(true);
-    return answer.body.trim() === 'false' ? CONFLICT : unexpected(answer.body);
+    const response = await this.#api.send({ ...request, path }, endMs);
+    if (response.type !== 'answer') return response;
+    if (response.body.trim() === 'true') return done(true);
+    return response.body.trim() === 'false' ? CONFLICT : unexpected(response.body);
   }
 
   /**
@@ -123,20 +126,10 @@ class Requests {
   }
 }
 
-function putOf(key: string, body: string): HttpRequest {
+function putRequest(key: string, body: string): HttpRequest {
   return { method: 'PUT', path: pathOf(key), body };
 }
 
-function deletionOf(key: string): HttpRequest {
+function deleteRequest(key: string): HttpRequest {
   return { method: 'DELETE', path: pathOf(key) };
-}
-
-function notKnown(f: string, model: string): UserError {
-  return new UserError({
-    kind: 'usage',
-    code: 'GONG-E404',
-    what: `the consul target cannot ${f} as a ${model}`,
-    why: 'its clients read, write, compare and lock single keys',
-    fix: 'choose a workload of these: gong workloads',
-  });
 }

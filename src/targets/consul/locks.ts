@@ -1,13 +1,14 @@
 import type { Call } from '../../raft/client/calls.ts';
 import type { Attempted } from '../../raft/client/session-client.ts';
 import { EXPIRY_MS_MAX } from '../../raft/kv/limits.ts';
-import { type Api, done, parse, pathOf, unexpected } from './api.ts';
+import { tryParseJson } from '../responses.ts';
+import { type Api, done, pathOf, unexpected } from './api.ts';
 
 type Command = Extract<Call, { type: 'command' }>['command'];
 type LockCommand = Extract<Command, { type: 'acquire' | 'renew' | 'release' }>;
 
-/** Consul refuses sessions with a shorter time to live, unless `session_ttl_min` is set. */
-export const SESSION_SECONDS_MIN = { usual: 10, launched: 1 } as const;
+/** Consul rejects sessions with a shorter TTL, unless `session_ttl_min` is set. */
+export const SESSION_SECONDS_MIN = { default: 10, launched: 1 } as const;
 
 /**
  * The catalog node that owns all sessions. Consul invalidates a session when its node is deregistered, which
@@ -17,14 +18,14 @@ export const SESSION_SECONDS_MIN = { usual: 10, launched: 1 } as const;
 const SESSION_NODE = { Node: 'gong-sessions', Address: '127.0.0.1' };
 
 /**
- * Consul's locks. Each acquire has a session of its own. The fencing token is the key's `LockIndex`,
- * which grows whenever another session gets the lock.
+ * Implements locks with one session per acquire. The fencing token is the key's `LockIndex`, which
+ * increases whenever another session gets the lock.
  */
 export class Locks {
   readonly #api: Api;
   readonly #secondsMin: number;
 
-  /** @param secondsMin - the shortest time to live that the servers accept */
+  /** @param secondsMin - the minimum session TTL that the servers accept */
   constructor(api: Api, secondsMin: number) {
     this.#api = api;
     this.#secondsMin = secondsMin;
@@ -33,10 +34,11 @@ export class Locks {
   async attempt(command: LockCommand, endMs: number): Promise<Attempted> {
     const { key } = command;
     if (command.type === 'acquire') return this.#acquire(key, command.ttlMs, endMs);
-    // Any client may present a token, so the key has to say which session it belongs to.
+    // Any client may present a token, so read the key to find the token's session.
     const entry = await this.#api.entry(key, 'consistent', endMs);
     // Only a read was sent.
-    if ('error' in entry) return { type: 'refused', error: `token not checked: ${entry.error}` };
+    if ('error' in entry)
+      return { type: 'refused', error: `could not check the token: ${entry.error}` };
     if (entry.holder?.lockIndex !== command.token) return done(false);
     const { session } = entry.holder;
     if (command.type === 'renew') return this.#renew(session, command.ttlMs, endMs);
@@ -45,11 +47,12 @@ export class Locks {
 
   async #acquire(key: string, ttlMs: number, endMs: number): Promise<Attempted> {
     const created = await this.#createSession(ttlMs, endMs);
-    // The session may exist, but nobody asked for the lock.
+    // The session may exist, but the lock was never requested.
     if (created.type !== 'answer')
-      return { type: 'refused', error: `no session: ${created.error}` };
-    const session = (parse(created.body) as { readonly ID?: unknown } | undefined)?.ID;
-    if (typeof session !== 'string') return { type: 'refused', error: 'no session in the answer' };
+      return { type: 'refused', error: `could not create a session: ${created.error}` };
+    const session = (tryParseJson(created.body) as { readonly ID?: unknown } | undefined)?.ID;
+    if (typeof session !== 'string')
+      return { type: 'refused', error: 'the response contains no session id' };
 
     // Unlike `?acquire`, a transaction returns the token in the same step.
     const result = await this.#api.transact([{ Verb: 'lock', Key: key, Session: session }], endMs);
@@ -60,21 +63,21 @@ export class Locks {
     }
     if (result.type !== 'rolled-back') return result;
     await this.#destroy(session, endMs);
-    // Other reasons, such as an expired session, say nothing about the lock.
+    // Other errors, such as an expired session, reveal nothing about the lock.
     const { error } = result;
     return error.endsWith('lock is already held') ? done(false) : { type: 'refused', error };
   }
 
-  /** Registers the node of the sessions if the catalog does not have it yet. */
-  async #createSession(ttlMs: number, endMs: number): ReturnType<Api['ask']> {
+  /** Creates a session, registering `SESSION_NODE` in the catalog first if it is missing. */
+  async #createSession(ttlMs: number, endMs: number): ReturnType<Api['send']> {
     const seconds = Math.max(this.#secondsMin, Math.ceil(ttlMs / 1000));
     const session = {
       Name: 'gong',
       Node: SESSION_NODE.Node,
-      // The default is the check `serfHealth`, which only the node of an agent has.
+      // The default check is `serfHealth`, which only an agent's node has.
       Checks: [],
       NodeChecks: [],
-      // During a delay Consul refuses a lock that is free.
+      // During a lock delay, Consul would reject a lock that is free.
       LockDelay: '0s',
       ...(ttlMs >= EXPIRY_MS_MAX ? {} : { TTL: `${seconds}s` }),
     };
@@ -87,31 +90,36 @@ export class Locks {
   }
 
   async #renew(session: string, ttlMs: number, endMs: number): Promise<Attempted> {
-    const answer = await this.#put(`/v1/session/renew/${encodeURIComponent(session)}`, endMs);
-    if (answer.type !== 'answer') return answer;
-    const ttl = (parse(answer.body) as readonly { readonly TTL?: unknown }[] | undefined)?.[0]?.TTL;
-    if (typeof ttl !== 'string') return unexpected(answer.body);
+    const response = await this.#put(`/v1/session/renew/${encodeURIComponent(session)}`, endMs);
+    if (response.type !== 'answer') return response;
+    const ttl = (
+      tryParseJson(response.body) as readonly { readonly TTL?: unknown }[] | undefined
+    )?.[0]?.TTL;
+    if (typeof ttl !== 'string') return unexpected(response.body);
     if ((ttl === '') === ttlMs >= EXPIRY_MS_MAX) return done(true);
-    // The lock is as it was before.
+    // The lock is unchanged.
     return { type: 'refused', error: 'a renewal cannot change whether a session expires' };
   }
 
   async #release(key: string, session: string, endMs: number): Promise<Attempted> {
-    const answer = await this.#put(`${pathOf(key)}?release=${encodeURIComponent(session)}`, endMs);
-    if (answer.type !== 'answer') return answer;
-    const isReleased = parse(answer.body);
-    if (typeof isReleased !== 'boolean') return unexpected(answer.body);
+    const response = await this.#put(
+      `${pathOf(key)}?release=${encodeURIComponent(session)}`,
+      endMs,
+    );
+    if (response.type !== 'answer') return response;
+    const isReleased = tryParseJson(response.body);
+    if (typeof isReleased !== 'boolean') return unexpected(response.body);
     if (isReleased) await this.#destroy(session, endMs);
     return done(isReleased);
   }
 
-  /** Removes a session that holds nothing. The outcome makes no difference to any lock. */
+  /** Removes a session that holds no lock, so the outcome does not matter. */
   async #destroy(session: string, endMs: number): Promise<void> {
     await this.#put(`/v1/session/destroy/${encodeURIComponent(session)}`, endMs);
   }
 
-  #put(path: string, endMs: number, json?: object): ReturnType<Api['ask']> {
+  #put(path: string, endMs: number, json?: object): ReturnType<Api['send']> {
     const body = json === undefined ? '' : JSON.stringify(json);
-    return this.#api.ask({ method: 'PUT', path, body }, endMs);
+    return this.#api.send({ method: 'PUT', path, body }, endMs);
   }
 }

@@ -7,35 +7,36 @@ import type { LaunchedNodes } from './launched-nodes.ts';
 import type { MemberNames } from './members.ts';
 import { type Invitation, JOIN } from './standing-by.ts';
 
-/** How members and leader are changed. */
+/** Implements membership changes and leadership transfers for etcd. */
 export function etcdAdmin(names: MemberNames, nodes: LaunchedNodes): Required<TargetAdmin> {
   return {
     async members(url, timeoutNs) {
       await using gateway = new Gateway(url);
-      const members = await membersOf(gateway, nodes, timeoutNs);
+      const members = await listMembers(gateway, nodes, timeoutNs);
       if (members === undefined) return undefined;
-      const voters = members.filter(({ hasBegun }) => hasBegun).map(({ name }) => nodeId(name));
+      const voters = members.filter(({ hasStarted }) => hasStarted).map(({ name }) => nodeId(name));
       return { voters: voters.toSorted(), outgoing: [], learners: [] };
     },
 
-    // etcd changes one member at a time: one step for each call, and whoever calls does until it is so.
+    // etcd changes one member at a time, so each call makes one step and the caller repeats it.
     async changeMembers(url, voters, timeoutNs) {
       await using gateway = new Gateway(url);
-      const members = await membersOf(gateway, nodes, timeoutNs);
-      if (members === undefined) return { type: 'refused', error: 'it does not tell who they are' };
+      const members = await listMembers(gateway, nodes, timeoutNs);
+      if (members === undefined)
+        return { type: 'refused', error: 'the node did not return the member list' };
       const step = nextStep(members, voters);
       switch (step.type) {
         case 'add': {
           const peerURLs = [nodes.peerUrlOf(step.name)];
           const added = await gateway.ask('/v3/cluster/member/add', { peerURLs }, timeoutNs);
-          return partly(added, `${step.name} was added, and has not begun`);
+          return partialOutcome(added, `${step.name} was added but has not started`);
         }
         case 'invite':
           return await invite(step.member, members, { nodes, timeoutNs });
         case 'remove': {
           const { id: ID, name } = step.member;
           const removed = await gateway.ask('/v3/cluster/member/remove', { ID }, timeoutNs);
-          return partly(removed, `${name} was removed`);
+          return partialOutcome(removed, `${name} was removed`);
         }
         case 'none':
           return { type: 'done' };
@@ -46,11 +47,11 @@ export function etcdAdmin(names: MemberNames, nodes: LaunchedNodes): Required<Ta
 
     async transferLeadership(url, to, timeoutNs) {
       await using gateway = new Gateway(url);
-      // Who was removed and added again has another id.
+      // Refresh the ids, because a member that was removed and added again has a new one.
       await names.learn(gateway, timeoutNs);
       const targetID = names.idOf(to);
       if (targetID === undefined) {
-        return { type: 'refused', error: `no member is known by the name ${to}` };
+        return { type: 'refused', error: `no member is named ${to}` };
       }
       const path = '/v3/maintenance/transfer-leadership';
       const result = await gateway.ask(path, { targetID }, timeoutNs);
@@ -63,11 +64,11 @@ interface Member {
   readonly id: string;
   readonly name: string;
   readonly peerUrl: string;
-  /** It has told its name: until then it votes for nobody, and counts all the same. */
-  readonly hasBegun: boolean;
+  /** True once the member has published its name. Until then it counts but cannot vote. */
+  readonly hasStarted: boolean;
 }
 
-async function membersOf(
+async function listMembers(
   gateway: Gateway,
   nodes: LaunchedNodes,
   timeoutNs: number,
@@ -76,20 +77,20 @@ async function membersOf(
   if (result.type !== 'answer') return undefined;
   return recordsOf(result.answer['members']).map(({ ID, name, peerURLs }) => {
     const [peerUrl = '']: readonly unknown[] = Array.isArray(peerURLs) ? peerURLs : [];
-    const hasBegun = typeof name === 'string' && name !== '';
-    const known = hasBegun ? name : (nodes.nameAt(peerUrl) ?? '');
-    return { id: String(ID), name: known, peerUrl: String(peerUrl), hasBegun };
+    const hasStarted = typeof name === 'string' && name !== '';
+    const known = hasStarted ? name : (nodes.nameAt(peerUrl) ?? '');
+    return { id: String(ID), name: known, peerUrl: String(peerUrl), hasStarted };
   });
 }
 
-type Step =
+type MembershipStep =
   | { readonly type: 'add'; readonly name: string }
   | { readonly type: 'invite' | 'remove'; readonly member: Member }
   | { readonly type: 'none' };
 
-/** Who has not begun is dealt with first, since it counts; and who is to come comes before others go. */
-function nextStep(members: readonly Member[], voters: readonly string[]): Step {
-  const waiting = members.find(({ hasBegun }) => !hasBegun);
+/** Handles unstarted members first, as they count for quorum. Adds members before removing any. */
+function nextStep(members: readonly Member[], voters: readonly string[]): MembershipStep {
+  const waiting = members.find(({ hasStarted }) => !hasStarted);
   if (waiting !== undefined) {
     return { type: voters.includes(waiting.name) ? 'invite' : 'remove', member: waiting };
   }
@@ -106,7 +107,7 @@ async function invite(
 ): Promise<AdminOutcome> {
   const url = nodes.urlOf(name);
   if (url === undefined)
-    return { type: 'unknown', error: `${name} was added, and does not stand by` };
+    return { type: 'unknown', error: `${name} was added but is not in standby` };
   const invitation: Invitation = {
     id,
     members: members.map((member) => `${member.name}=${member.peerUrl}`).join(','),
@@ -114,10 +115,10 @@ async function invite(
   await using gateway = new Gateway(url);
   const result = await gateway.ask(JOIN, invitation, timeoutNs);
   const why = result.type === 'answer' ? '' : `: ${result.error}`;
-  return { type: 'unknown', error: `${name} was added, and has not begun${why}` };
+  return { type: 'unknown', error: `${name} was added but has not started${why}` };
 }
 
-/** @param done - what is true after an answer, though more may be needed */
-function partly(result: GatewayResult, done: string): AdminOutcome {
-  return result.type === 'answer' ? { type: 'unknown', error: done } : result;
+/** Reports a successful step as `unknown`, because further steps may be needed. */
+function partialOutcome(result: GatewayResult, progress: string): AdminOutcome {
+  return result.type === 'answer' ? { type: 'unknown', error: progress } : result;
 }

@@ -1,16 +1,15 @@
 import type { Client, Invocation, Served } from '../../contracts/client.ts';
 import type { ConnectOptions } from '../../contracts/target.ts';
-import { UserError } from '../../lib/user-error.ts';
 import { callOf } from '../../raft/client/calls.ts';
 import { type Attempted, completionAs } from '../../raft/client/session-client.ts';
+import { unsupportedOperationError } from '../unsupported-operation.ts';
 import type { Access } from './access.ts';
 import { type Fields, Gateway, numberOf } from './gateway.ts';
 import { KubernetesClient } from './kubernetes/client.ts';
 import { headerOf, type MemberNames } from './members.ts';
-import { type GatewayRequest, requestOf } from './requests.ts';
+import { type GatewayRequest, MODELS_KNOWN, requestOf } from './requests.ts';
 import { Watching } from './watching.ts';
 
-/** A client of one node of etcd. */
 export function connectTo(
   url: string,
   { readMode, model }: ConnectOptions,
@@ -19,7 +18,7 @@ export function connectTo(
   const gateway = new Gateway(url, access);
   const watching = new Watching(url, gateway, access);
   const isSerializable = readMode === 'serializable';
-  const served = (answer: Fields): Served => servedBy(answer, names);
+  const served = (response: Fields): Served => servedBy(response, names);
   if (model === 'kubernetes') {
     return new KubernetesClient({ url, access, gateway, isSerializable, served });
   }
@@ -27,7 +26,7 @@ export function connectTo(
     async invoke(invocation, deadlineNs) {
       const { f, key = '' } = invocation;
       if (f === 'watch') return watching.watch(key, { isSerializable, deadlineNs, served });
-      const request = knownRequest(model, invocation, isSerializable);
+      const request = requireRequest(model, invocation, isSerializable);
       return completionAs(model, invocation, await attempt(gateway, request, deadlineNs, served));
     },
     async [Symbol.asyncDispose]() {
@@ -37,7 +36,7 @@ export function connectTo(
 }
 
 /** @throws UserError (`usage`, GONG-E228) */
-function knownRequest(
+function requireRequest(
   model: string,
   invocation: Invocation,
   isSerializable: boolean,
@@ -45,12 +44,10 @@ function knownRequest(
   const call = callOf(model, invocation);
   const request = call === undefined ? undefined : requestOf(model, call, { isSerializable });
   if (request !== undefined) return request;
-  throw new UserError({
-    kind: 'usage',
+  throw unsupportedOperationError(invocation, model, {
+    target: 'etcd',
     code: 'GONG-E228',
-    what: `the etcd target cannot ${invocation.f} ${JSON.stringify(invocation.value)} as a ${model}`,
-    why: 'the model has no such operation, or etcd cannot do it in one request',
-    fix: 'choose a workload of other operations',
+    models: MODELS_KNOWN,
   });
 }
 
@@ -58,33 +55,37 @@ async function attempt(
   gateway: Gateway,
   request: GatewayRequest,
   deadlineNs: number,
-  served: (answer: Fields) => Served,
+  served: (response: Fields) => Served,
 ): Promise<Attempted> {
-  const { path, leaseSeconds, body, told } = request;
+  const { path, leaseSeconds, body, parseResponse } = request;
   let lease: string | undefined;
   let leftNs = deadlineNs;
   if (leaseSeconds !== undefined) {
-    const beganMs = performance.now();
+    const startedMs = performance.now();
     const granted = await gateway.ask('/v3/lease/grant', { TTL: leaseSeconds }, deadlineNs);
-    // Whatever became of the lease: nothing hangs on it, and the object was not asked for anything.
-    if (granted.type !== 'answer') return { type: 'refused', error: `no lease: ${granted.error}` };
+    // Even if the lease was granted, no key uses it and the operation was never sent.
+    if (granted.type !== 'answer')
+      return { type: 'refused', error: `could not get a lease: ${granted.error}` };
     lease = String(granted.answer['ID']);
-    leftNs -= (performance.now() - beganMs) * 1e6;
-    if (leftNs <= 0) return { type: 'refused', error: 'no lease in time' };
+    leftNs -= (performance.now() - startedMs) * 1e6;
+    if (leftNs <= 0) return { type: 'refused', error: 'timed out while getting a lease' };
   }
   const result = await gateway.ask(path, body(lease), leftNs);
   if (result.type !== 'answer') return result;
-  const found = told(result.answer);
+  const found = parseResponse(result.answer);
   if (found === undefined) {
-    return { type: 'refused', error: 'nothing was done: the key holds what does not fit' };
+    return {
+      type: 'refused',
+      error: "not applied: the key's value is incompatible with the operation",
+    };
   }
   const { value, applied } = found;
   return { type: 'ok', value, applied, served: served(result.answer) };
 }
 
-/** The node that was asked, its term, and the store's revision when it answered. */
-function servedBy(answer: Fields, names: MemberNames): Served {
-  const header = headerOf(answer);
+/** Reads the responding node, its term and the store's revision from a response header. */
+function servedBy(response: Fields, names: MemberNames): Served {
+  const header = headerOf(response);
   const name = names.nameOf(header['member_id']);
   const term = numberOf(header['raft_term']);
   const appliedIndex = numberOf(header['revision']);

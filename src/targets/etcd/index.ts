@@ -15,7 +15,6 @@ import { readMetric } from '../http/metrics.ts';
 import { type Access, openAccess, readAccess, whyShutOut } from './access.ts';
 import { etcdAdmin } from './admin.ts';
 import { connectTo } from './client.ts';
-import { FATAL_PATTERNS } from './fatal.ts';
 import { Gateway, type GatewayFailure, type GatewayResult, numberOf, toBase64 } from './gateway.ts';
 import { etcdNode, requireEtcd } from './launch.ts';
 import { LaunchedNodes } from './launched-nodes.ts';
@@ -24,14 +23,28 @@ import { FUNCTIONS_KNOWN, MODELS_KNOWN, requestOf } from './requests.ts';
 import { parseTunables, resolveSettings } from './settings.ts';
 import { STANDS_BY } from './standing-by.ts';
 
-const KEEPER = fileURLToPath(new URL('./keeper.ts', import.meta.url));
+const WRAPPER_PATH = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
 
-/** It can be launched, and says everything of itself. */
+/**
+ * Log lines that count as a crash under any fault. A plain `panic:` is excluded, because a removed
+ * member may panic while exiting (etcd#21966). Other panics are reported as process exits.
+ */
+const FATAL_PATTERNS: readonly RegExp[] = [
+  // A Go runtime error, for example after concurrent writes to a map.
+  /^fatal error: /,
+  // Raft has lost entries that it had acknowledged.
+  /tocommit\(\d+\) is out of range/,
+  /entry \d+ conflict with committed entry/,
+  // Members hold different data at the same revision.
+  /found data inconsistency with peers/,
+  /alarm CORRUPT raised|"alarm raised".*"CORRUPT"/,
+];
+
 export interface EtcdTarget extends Target {
   launch(request: LaunchRequest): LaunchSpec;
 }
 
-/** etcd 3.4 and later, spoken to through the JSON gateway of its v3 API. */
+/** Creates the target for etcd 3.4 and later, which uses the JSON gateway of the v3 API. */
 export function makeEtcdTarget(): EtcdTarget {
   const names = new MemberNames();
   const nodes = new LaunchedNodes();
@@ -43,45 +56,45 @@ export function makeEtcdTarget(): EtcdTarget {
     functions: FUNCTIONS_KNOWN,
     hasLeader: true,
     fatalPatterns: FATAL_PATTERNS,
-    // The read mode also applies to read-only transactions, but to no operation of a lock.
+    // The read mode also applies to read-only transactions, but not to lock operations.
     promises: ({ readMode, model }) => promises(model === 'lease-lock' ? 'linearizable' : readMode),
     launch(request) {
       const found = requireEtcd(request.version);
-      const spec = etcdNode(request, { nodes, keeper: [process.execPath, KEEPER] });
+      const spec = etcdNode(request, { nodes, wrapper: [process.execPath, WRAPPER_PATH] });
       return { ...spec, env: { ...spec.env, ...found } };
     },
     versions: {
       ...debianVersions('etcd'),
-      whyNoDowngrade: 'a member of 3.4.23 refuses to start in a cluster whose version is 3.5',
+      whyNoDowngrade: 'an etcd 3.4.23 member refuses to start in a cluster whose version is 3.5',
     },
     container: {
       image: (settings) => `etcd:${parseTunables(settings).containerVersion}`,
-      launch: (request) => etcdNode(request, { nodes, keeper: ['node', '/gong/etcd-keeper.mjs'] }),
+      launch: (request) => etcdNode(request, { nodes, wrapper: ['node', '/gong/etcd-keeper.mjs'] }),
     },
     resolveSettings(settings) {
-      // Clients and probes are told no settings.
+      // Store the credentials now, because clients and probes do not receive settings.
       access = readAccess(parseTunables(settings));
       return resolveSettings(settings);
     },
-    // A follower waits for its time-out and as much again at most.
+    // A follower's randomized timeout is at most twice the configured value.
     electionTimeoutNsMax: (settings) => 2 * parseTunables(settings).electionTimeoutNs,
     probe: (url, timeoutNs) => probe(url, timeoutNs, { names, nodes, access, admitted }),
     admin: etcdAdmin(names, nodes),
     connect: (url, options) => connectTo(url, options, { names, access }),
     requests: {
-      // With users or certificates every request needs more than its text.
+      // A prepared request cannot carry a login or a client certificate.
       requestOf: (invocation, options) =>
         access.user === undefined && access.tls === undefined
-          ? httpOf(invocation, options)
+          ? toHttpRequest(invocation, options)
           : undefined,
     },
-    logSyncs: (url, timeoutNs) => readMetric(url, SYNCS, timeoutNs),
+    logSyncs: (url, timeoutNs) => readMetric(url, FSYNC_COUNT_METRIC, timeoutNs),
   };
 }
 
-const SYNCS = 'etcd_disk_wal_fsync_duration_seconds_count';
+const FSYNC_COUNT_METRIC = 'etcd_disk_wal_fsync_duration_seconds_count';
 
-function httpOf(
+function toHttpRequest(
   invocation: Invocation,
   { readMode, model }: { readonly readMode: string; readonly model: string },
 ): HttpRequest | undefined {
@@ -92,14 +105,14 @@ function httpOf(
   return { method: 'POST', path: request.path, body: JSON.stringify(request.body()) };
 }
 
-/** etcd closes a connection that it takes for no TLS, and says nothing. */
-function whySilent(url: string, { error, isClosedByServer }: GatewayFailure): string {
+/** Adds a TLS hint, because a TLS listener closes a plain connection without a message. */
+function explainNoResponse(url: string, { error, isClosedByServer }: GatewayFailure): string {
   const isPlain = url.startsWith('http:') && isClosedByServer === true;
-  return isPlain ? `${error}; it may want https:// instead of http://` : error;
+  return isPlain ? `${error}; the node may require https:// instead of http://` : error;
 }
 
-/** What a run puts into a cluster that runs already has names that begin like this. */
-const OWN_KEYS = {
+/** A range request for the key prefix that Gong uses in an existing cluster. */
+const GONG_KEY_RANGE = {
   key: toBase64('gong-'),
   range_end: toBase64('gong.'),
   limit: '1',
@@ -113,53 +126,53 @@ function promises(readMode: string): ConsistencyPromise {
     consistency: 'weaker',
     models: MODELS_KNOWN,
     allows: ['stale-read'],
-    note: 'a member answers reads from what it has, without asking the others',
+    note: 'a member serves reads from its local state, without contacting the others',
   };
 }
 
-interface ProbeParts {
+interface ProbeContext {
   readonly names: MemberNames;
   readonly nodes: LaunchedNodes;
   readonly access: Access;
-  /** URLs of nodes that were seen to let Gong in. */
+  /** The URLs of nodes that have accepted Gong's credentials. */
   readonly admitted: Set<string>;
 }
 
 /**
- * What the member knows itself. Not `/health`: that writes through the log to find out, and a node that is
- * cut off would tell nothing at all.
+ * Reads a member's local status. `/health` is unsuitable, because it needs a quorum.
  *
- * @throws UserError (`usage`, GONG-E229) when it lets nobody in who comes like this, and never has: no
- *   operation would be done, and only the user can help it
+ * @throws UserError (`usage`, GONG-E229) when an existing cluster's node rejects the credentials
+ *   and has never accepted them, because no operation could succeed
  */
 async function probe(
   url: string,
   timeoutNs: number,
-  { names, nodes, access, admitted }: ProbeParts,
+  { names, nodes, access, admitted }: ProbeContext,
 ): Promise<NodeStatus | ProbeFailure | undefined> {
   await using gateway = new Gateway(url, access);
-  const isAsked = !nodes.areSome && !admitted.has(url);
-  const requireEntry = (result: GatewayResult): void => {
+  const mustCheckAccess = !nodes.areSome && !admitted.has(url);
+  const requireAccess = (result: GatewayResult): void => {
     const refusal = result.type === 'answer' ? undefined : whyShutOut(url, result.error, access);
-    if (isAsked && refusal !== undefined) throw refusal;
+    if (mustCheckAccess && refusal !== undefined) throw refusal;
   };
   const result = await gateway.ask('/v3/maintenance/status', {}, timeoutNs);
-  requireEntry(result);
-  if (result.type !== 'answer') return isAsked ? { failure: whySilent(url, result) } : undefined;
-  if (isAsked) {
-    // Many a release tells its status to everybody, and its keys to nobody.
-    const read = await gateway.ask('/v3/kv/range', OWN_KEYS, timeoutNs);
-    requireEntry(read);
+  requireAccess(result);
+  if (result.type !== 'answer')
+    return mustCheckAccess ? { failure: explainNoResponse(url, result) } : undefined;
+  if (mustCheckAccess) {
+    // Many releases report their status without authentication, so also try reading keys.
+    const read = await gateway.ask('/v3/kv/range', GONG_KEY_RANGE, timeoutNs);
+    requireAccess(read);
     if (read.type === 'answer') admitted.add(url);
   }
-  const { answer } = result;
-  const { [STANDS_BY]: name } = answer;
+  const { answer: response } = result;
+  const { [STANDS_BY]: name } = response;
   if (typeof name === 'string') {
     nodes.standsBy(name, url);
     return { id: name, role: 'follower', term: 0 };
   }
-  const { member_id: id } = headerOf(answer);
-  const { leader, raftTerm, raftIndex, raftAppliedIndex, version } = answer;
+  const { member_id: id } = headerOf(response);
+  const { leader, raftTerm, raftIndex, raftAppliedIndex, version } = response;
   if (typeof id !== 'string') return undefined;
   const isKnown = (member: unknown): boolean => names.nameOf(member) !== undefined;
   if (!isKnown(id) || (leader !== undefined && !isKnown(leader))) {

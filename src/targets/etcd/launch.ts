@@ -9,30 +9,30 @@ import { ACCESS_SETTINGS, parseTunables } from './settings.ts';
 import type { KeptNode } from './standing-by.ts';
 
 export interface EtcdNodeParts {
-  /** Remembers where it is reached by the others. */
+  /** The registry in which the node's peer URL is recorded. */
   readonly nodes: LaunchedNodes;
-  /** The command for `keeper.ts`. */
-  readonly keeper: readonly [command: string, program: string];
+  /** The command that runs `wrapper.ts`. */
+  readonly wrapper: readonly [command: string, program: string];
 }
 
 /**
- * The command of one node, wherever it runs: etcd itself, and where members may be changed its keeper.
+ * Returns a node's command: etcd itself, or its wrapper if the cluster has spare nodes.
  *
- * @throws UserError those of the settings
+ * @throws UserError for invalid settings
  */
-export function etcdNode(request: LaunchRequest, { nodes, keeper }: EtcdNodeParts): LaunchSpec {
+export function etcdNode(request: LaunchRequest, { nodes, wrapper }: EtcdNodeParts): LaunchSpec {
   const { node, clusterId, dataDir, host, clientPort, peerPort, peers, initial, common } = request;
-  const tunables = parseTunables(request.settings);
-  refuseAccess(request.settings);
+  const config = parseTunables(request.settings);
+  rejectCredentialSettings(request.settings);
   const urlOf = (peer: { readonly id: string; readonly host: string; readonly port: number }) =>
-    // Of a common host the port does not matter, as long as it is the same for everybody.
+    // With advertised hosts any port works, as long as all nodes use the same one.
     common === undefined
       ? `http://${peer.host}:${peer.port}`
       : `http://${common.hosts[peer.id]}:${PEER_PORT}`;
   const own = { id: node, host, port: peerPort };
   const urls = new Map([own, ...peers].map((peer) => [peer.id, urlOf(peer)]));
   nodes.launched(node, urlOf(own));
-  const flags = flagsOf({
+  const flags = toFlags({
     name: node,
     'data-dir': dataDir,
     'listen-client-urls': `http://${host}:${clientPort}`,
@@ -40,67 +40,63 @@ export function etcdNode(request: LaunchRequest, { nodes, keeper }: EtcdNodePart
     'listen-peer-urls': `http://${host}:${peerPort}`,
     'initial-advertise-peer-urls': urlOf(own),
     'initial-cluster-token': clusterId,
-    'heartbeat-interval': tunables.heartbeatIntervalNs / MILLISECOND,
-    'election-timeout': tunables.electionTimeoutNs / MILLISECOND,
-    'snapshot-count': tunables.snapshotCount,
-    'pre-vote': tunables.preVote,
-    'quota-backend-bytes': tunables.quotaBytes,
+    'heartbeat-interval': config.heartbeatIntervalNs / MILLISECOND,
+    'election-timeout': config.electionTimeoutNs / MILLISECOND,
+    'snapshot-count': config.snapshotCount,
+    'pre-vote': config.preVote,
+    'quota-backend-bytes': config.quotaBytes,
     logger: 'zap',
     'log-outputs': 'stderr',
   });
-  const env = common === undefined ? {} : throughProxy(common.proxy);
+  const env = common === undefined ? {} : proxyEnvironment(common.proxy);
   const founders = initial.map((name) => `${name}=${urls.get(name)}`).join(',');
   if (initial.length === urls.size) {
-    const founding = flagsOf({ 'initial-cluster': founders, 'initial-cluster-state': 'new' });
+    const founding = toFlags({ 'initial-cluster': founders, 'initial-cluster-state': 'new' });
     return { command: 'etcd', args: [...flags, ...founding], env };
   }
-  const kept: KeptNode = {
+  const launch: KeptNode = {
     name: node,
     dataDir,
     host,
     clientPort,
-    // With it etcd refuses to change members for five seconds after any two have lost touch.
+    // The strict check would reject membership changes for 5 s after any peer disconnects.
     flags: [...flags, '--strict-reconfig-check=false'],
     founders: initial.includes(node) ? founders : null,
     peers: Object.fromEntries(peers.map((peer) => [peer.id, `http://${peer.host}:${peer.port}`])),
   };
-  const [command, program] = keeper;
-  return { command, args: [program, JSON.stringify(kept)], env };
+  const [command, program] = wrapper;
+  return { command, args: [program, JSON.stringify(launch)], env };
 }
 
-/** Nodes that Gong starts let everybody in. @throws UserError GONG-E229 */
-function refuseAccess(settings: LaunchRequest['settings']): void {
+/** Rejects credential settings (GONG-E229), because launched nodes have no authentication. */
+function rejectCredentialSettings(settings: LaunchRequest['settings']): void {
   const name = ACCESS_SETTINGS.find((one) => (settings[one] ?? '') !== '');
   if (name === undefined) return;
   throw new UserError({
     kind: 'usage',
     code: 'GONG-E229',
-    what: `${name} is for a cluster that runs already`,
-    why: 'the nodes that Gong starts have no users, and ask for no certificate',
-    fix: 'leave it out, or say where the cluster runs: --endpoints URL,…',
+    what: `${name} applies only to an existing cluster`,
+    why: 'nodes that Gong starts use neither users nor client certificates',
+    fix: "remove the setting, or pass the cluster's addresses: --endpoints URL,…",
   });
 }
 
-function flagsOf(flags: Readonly<Record<string, string | number | boolean>>): readonly string[] {
+function toFlags(flags: Readonly<Record<string, string | number | boolean>>): readonly string[] {
   return Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
 }
 
-/** etcd's own. */
+/** etcd's default peer port. */
 const PEER_PORT = 2380;
 
-/**
- * etcd dials its peers as Go programs do, by the proxy that the environment names. Whatever gong's own
- * says there must not count: not an exception either.
- */
-function throughProxy(proxy: string): Readonly<Record<string, string>> {
+/** Go programs use the proxy in the environment. Override any inherited proxy and exceptions. */
+function proxyEnvironment(proxy: string): Readonly<Record<string, string>> {
   return { HTTP_PROXY: proxy, http_proxy: proxy, NO_PROXY: '', no_proxy: '' };
 }
 
 /**
- * Finds etcd on this machine.
+ * Finds etcd on this machine and returns the environment in which the command `etcd` runs it.
  *
- * @returns what the environment of a node needs, so that `etcd` leads to it
- * @throws UserError GONG-E225 where it is not installed
+ * @throws UserError GONG-E225 when etcd is not installed
  */
 export function requireEtcd(version?: string): Readonly<Record<string, string>> {
   const program = programOf('etcd', version);
@@ -114,9 +110,10 @@ export function requireEtcd(version?: string): Readonly<Record<string, string>> 
     kind: 'infrastructure',
     code: 'GONG-E225',
     what: 'etcd is not installed',
-    why: 'no folder of PATH has a program of that name',
+    why: 'there is no etcd in PATH',
     fix:
-      'npx gong target fetch etcd, or apt-get install etcd-server (Debian, Ubuntu), brew install etcd (macOS), ' +
-      'or a release of github.com/etcd-io/etcd; a cluster that runs already: --endpoints URL,…',
+      'run npx gong target fetch etcd, apt-get install etcd-server (Debian, Ubuntu) or brew ' +
+      'install etcd (macOS), or download a release from github.com/etcd-io/etcd; for an ' +
+      'existing cluster, pass --endpoints URL,…',
   });
 }

@@ -8,18 +8,18 @@ import { TRANSACTION_MODELS, transactionRequest } from './transactions.ts';
 type Command = Extract<Call, { type: 'command' }>['command'];
 type Operation = Extract<Command, { type: 'txn' }>['success'][number];
 
-/** What the gateway is sent for one operation: one request, which etcd does as a whole or not at all. */
+/** The single atomic gateway request that implements an operation. */
 export interface GatewayRequest {
   readonly path: string;
-  /** A lease of so many seconds is to be granted before; to the object nothing has happened then. */
+  /** The TTL of a lease that must be granted first. The grant does not affect the object. */
   readonly leaseSeconds?: number;
-  /** @param lease - the id of that lease */
+  /** @param lease - the id of the granted lease */
   readonly body: (lease?: string) => object;
-  /** Undefined where nothing was done, since the key holds what does not fit the operation. */
-  readonly told: (answer: Fields) => Told | undefined;
+  /** Returns undefined if nothing was applied, because the key's value is incompatible. */
+  readonly parseResponse: (response: Fields) => Told | undefined;
 }
 
-/** Models of which every operation is one request. */
+/** The models in which each operation is a single etcd request. */
 export const MODELS_KNOWN: readonly string[] = [
   'register',
   'cas-register',
@@ -54,12 +54,9 @@ export const FUNCTIONS_KNOWN: readonly string[] = [
 ];
 
 /**
- * etcd has keys with values, versions and revisions, and transactions that compare them. A key's value is its
- * value; but a set and a list are the keys under a name, one for each element, and a counter is how
- * often its key was put: whoever read a value, changed it and put it back if nobody else had would make
- * several requests of one operation.
- *
- * @returns undefined for what cannot be one request
+ * Maps an operation to one etcd request, or to undefined if that is impossible. A register is a
+ * key. A set or list is a key range with one key per element, and a counter is its key's version. A
+ * read-modify-write loop would need several requests per operation.
  */
 export function requestOf(
   model: string,
@@ -72,8 +69,8 @@ export function requestOf(
   if (model === 'set' || model === 'append-list') {
     return {
       path: '/v3/kv/range',
-      body: () => ({ ...under(key), ...IN_ORDER, ...serializable }),
-      told: ({ kvs }) => {
+      body: () => ({ ...under(key), ...SORT_BY_CREATION, ...serializable }),
+      parseResponse: ({ kvs }) => {
         const elements = recordsOf(kvs).map(({ value }) => fromBase64(value));
         const value = model === 'set' ? elements : elements.length === 0 ? null : elements.join('');
         return { value, applied: true };
@@ -83,20 +80,20 @@ export function requestOf(
   return {
     path: '/v3/kv/range',
     body: () => ({ key: toBase64(key), ...serializable }),
-    told: ({ kvs }) => {
+    parseResponse: ({ kvs }) => {
       const [found] = recordsOf(kvs);
-      if (model === 'counter') return { value: String(sumOf(found)), applied: true };
+      if (model === 'counter') return { value: String(counterValue(found)), applied: true };
       return { value: valueOf(found), applied: true };
     },
   };
 }
 
-/** The keys below a name, and what puts them in the order in which they came. */
+/** Returns the key range with the prefix `name/`. */
 export function under(name: string): object {
-  // '0' is the sign after '/'.
+  // '0' is the character after '/'.
   return { key: toBase64(`${name}/`), range_end: toBase64(`${name}0`) };
 }
-const IN_ORDER = { sort_order: 'ASCEND', sort_target: 'CREATE' };
+const SORT_BY_CREATION = { sort_order: 'ASCEND', sort_target: 'CREATE' };
 
 function commandRequest(
   model: string,
@@ -105,34 +102,37 @@ function commandRequest(
 ): GatewayRequest | undefined {
   switch (command.type) {
     case 'put':
-      return simply('/v3/kv/put', put(command.key, command.value));
+      return plainRequest('/v3/kv/put', put(command.key, command.value));
     case 'delete':
-      return simply('/v3/kv/deleterange', { key: toBase64(command.key) });
+      return plainRequest('/v3/kv/deleterange', { key: toBase64(command.key) });
     case 'cas': {
       const { key, from, to } = command;
       const change = to === null ? deletion(key) : { request_put: put(key, to) };
-      return conditional([holds(key, from)], [change]);
+      return txnRequest([compareValue(key, from)], [change]);
     }
     case 'incr':
       return model === 'counter' ? increment(command.key, command.by) : undefined;
     case 'set-add':
-      // Once more is the same.
-      return simply('/v3/kv/put', put(`${command.key}/${command.element}`, command.element));
+      // Adding the same element again is idempotent.
+      return plainRequest('/v3/kv/put', put(`${command.key}/${command.element}`, command.element));
     case 'append':
-      // A key of its own, whatever else holds the same element; its revision says where it stands.
-      return simply('/v3/kv/put', put(`${command.key}/${crypto.randomUUID()}`, command.value));
+      // Each element gets a unique key, and its revision determines its position.
+      return plainRequest(
+        '/v3/kv/put',
+        put(`${command.key}/${crypto.randomUUID()}`, command.value),
+      );
     case 'txn': {
       const { compares, success } = command;
       if (TRANSACTION_MODELS.includes(model)) {
         return transactionRequest(model, success, { isSerializable });
       }
-      const requests = success.map((operation) => operationOf(operation, isSerializable));
+      const requests = success.map((operation) => toTxnOperation(operation, isSerializable));
       return {
-        ...conditional(
-          compares.map(({ key, value }) => holds(key, value)),
+        ...txnRequest(
+          compares.map(({ key, value }) => compareValue(key, value)),
           requests,
         ),
-        told: ({ succeeded, responses }) => ({
+        parseResponse: ({ succeeded, responses }) => ({
           value: recordsOf(responses).map(({ response_range: range }) =>
             valueOf(recordsOf(fieldsOf(range)?.['kvs'])[0]),
           ),
@@ -142,20 +142,20 @@ function commandRequest(
     }
     case 'acquire':
       return {
-        ...holding(command.key, { is: absent(command.key), ttlMs: command.ttlMs }),
-        // Greater than all before: the revision in which the key was made.
-        told: (answer) =>
-          answer['succeeded'] === true
-            ? { value: numberOf(headerOf(answer)['revision']), applied: true }
+        ...putLockRequest(command.key, { is: compareAbsent(command.key), ttlMs: command.ttlMs }),
+        // The fencing token is the revision that created the key, which always increases.
+        parseResponse: (response) =>
+          response['succeeded'] === true
+            ? { value: numberOf(headerOf(response)['revision']), applied: true }
             : { value: null, applied: false },
       };
     case 'renew': {
       const { key, token, ttlMs } = command;
-      return holding(key, { is: madeIn(key, token), ttlMs });
+      return putLockRequest(key, { is: isCreatedAt(key, token), ttlMs });
     }
     case 'release':
-      return conditional([madeIn(command.key, command.token)], [deletion(command.key)]);
-    // The first of several keys cannot be found and deleted in one request; sessions it has none.
+      return txnRequest([isCreatedAt(command.key, command.token)], [deletion(command.key)]);
+    // etcd cannot find and delete the first key of a range in one request, and has no sessions.
     case 'dequeue':
     case 'enqueue':
     case 'set-remove':
@@ -168,16 +168,16 @@ function commandRequest(
   }
 }
 
-function simply(path: string, body: object): GatewayRequest {
-  return { path, body: () => body, told: () => ({ value: null, applied: true }) };
+function plainRequest(path: string, body: object): GatewayRequest {
+  return { path, body: () => body, parseResponse: () => ({ value: null, applied: true }) };
 }
 
-/** Proto3 leaves out what is false: `succeeded` is absent then. */
-function conditional(compare: readonly object[], success: readonly object[]): GatewayRequest {
+/** Proto3 omits false values, so `succeeded` is absent when the comparison fails. */
+function txnRequest(compare: readonly object[], success: readonly object[]): GatewayRequest {
   return {
     path: '/v3/kv/txn',
     body: () => ({ compare, success }),
-    told: ({ succeeded }) => ({ value: null, applied: succeeded === true }),
+    parseResponse: ({ succeeded }) => ({ value: null, applied: succeeded === true }),
   };
 }
 
@@ -190,22 +190,22 @@ function deletion(key: string): object {
   return { request_delete_range: { key: toBase64(key) } };
 }
 
-/** Null: absent. */
-function holds(key: string, value: string | null): object {
-  if (value === null) return absent(key);
+/** Compares a key's value, where null means that the key is absent. */
+function compareValue(key: string, value: string | null): object {
+  if (value === null) return compareAbsent(key);
   return { key: toBase64(key), target: 'VALUE', result: 'EQUAL', value: toBase64(value) };
 }
 
-function absent(key: string): object {
+function compareAbsent(key: string): object {
   return { key: toBase64(key), target: 'VERSION', result: 'EQUAL', version: '0' };
 }
 
-function madeIn(key: string, revision: number): object {
+function isCreatedAt(key: string, revision: number): object {
   const create_revision = String(revision);
   return { key: toBase64(key), target: 'CREATE', result: 'EQUAL', create_revision };
 }
 
-function operationOf(operation: Operation, isSerializable: boolean): object {
+function toTxnOperation(operation: Operation, isSerializable: boolean): object {
   const { type, key } = operation;
   if (type === 'delete') return deletion(key);
   if (type === 'put') return { request_put: put(key, operation.value) };
@@ -215,47 +215,47 @@ function operationOf(operation: Operation, isSerializable: boolean): object {
 }
 
 /**
- * A key that is there while the lock is held. It lives as long as its lease, or for good without one. To put
- * it again hands it over to the new lease, and leaves the revision in which it was made.
+ * Puts a lock's key, which lives as long as its lease, or forever without one. Putting it again
+ * attaches the new lease and preserves the create revision.
  */
-function holding(
+function putLockRequest(
   key: string,
   { is, ttlMs }: { readonly is: object; readonly ttlMs: number },
 ): GatewayRequest {
-  const isForGood = ttlMs >= EXPIRY_MS_MAX;
+  const neverExpires = ttlMs >= EXPIRY_MS_MAX;
   return {
-    ...conditional([], []),
-    // In whole seconds, and etcd itself may make it longer.
-    ...(isForGood ? {} : { leaseSeconds: Math.ceil(ttlMs / 1000) }),
+    ...txnRequest([], []),
+    // Lease TTLs are whole seconds, and etcd may extend them.
+    ...(neverExpires ? {} : { leaseSeconds: Math.ceil(ttlMs / 1000) }),
     body: (lease) => ({ compare: [is], success: [{ request_put: put(key, 'held', lease) }] }),
   };
 }
 
 /**
- * A counter whose increments are all of one size: its key holds the size, and its version says how often it
- * was put. One of another size is refused, and changes nothing.
+ * Increments a counter whose steps are all equal: the value is the step and the version is the
+ * number of increments. A different step is rejected and changes nothing.
  */
 function increment(key: string, by: number): GatewayRequest {
   const count = [{ request_put: put(key, String(by)) }, { request_range: { key: toBase64(key) } }];
-  const first = { compare: [absent(key)], success: count };
+  const first = { compare: [compareAbsent(key)], success: count };
   return {
     path: '/v3/kv/txn',
     body: () => ({
-      compare: [holds(key, String(by))],
+      compare: [compareValue(key, String(by))],
       success: count,
       failure: [{ request_txn: first }],
     }),
-    told({ succeeded, responses }) {
+    parseResponse({ succeeded, responses }) {
       const inner = fieldsOf(recordsOf(responses)[0]?.['response_txn']);
       const done = succeeded === true ? responses : inner?.['responses'];
       const range = fieldsOf(recordsOf(done)[1]?.['response_range']);
       const [found] = recordsOf(range?.['kvs']);
-      return found === undefined ? undefined : { value: sumOf(found), applied: true };
+      return found === undefined ? undefined : { value: counterValue(found), applied: true };
     },
   };
 }
 
-function sumOf(found: Fields | undefined): number {
+function counterValue(found: Fields | undefined): number {
   return found === undefined ? 0 : Number(fromBase64(found['value'])) * numberOf(found['version']);
 }
 

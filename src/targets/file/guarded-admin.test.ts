@@ -12,62 +12,65 @@ const VOTERS = [nodeId('n1')];
 
 const guarded = (admin: object): TargetAdmin => guardedAdmin(admin, new UserCode('./mine.ts'));
 
-const changed = (answer: () => unknown) =>
-  guarded({ changeMembers: answer }).changeMembers?.('', VOTERS, LIMIT_NS);
+const changed = (response: () => unknown) =>
+  guarded({ changeMembers: response }).changeMembers?.('', VOTERS, LIMIT_NS);
 
-const transferred = (answer: () => unknown) =>
-  guarded({ transferLeadership: answer }).transferLeadership?.('', nodeId('n1'), LIMIT_NS);
+const transferred = (response: () => unknown) =>
+  guarded({ transferLeadership: response }).transferLeadership?.('', nodeId('n1'), LIMIT_NS);
 
-test.each([['a change', changed] as const, ['a hand-over', transferred] as const])(
-  'of %s what the file says is passed on, and all else is an unknown outcome',
-  async (_, ask) => {
-    expect(await ask(async () => ({ type: 'done', more: 1 }))).toEqual({ type: 'done' });
+test.each([
+  ['a membership change', changed] as const,
+  ['a leadership transfer', transferred] as const,
+])(
+  "a target file's valid result for %s is passed on, and any other is an unknown outcome",
+  async (_, send) => {
+    expect(await send(async () => ({ type: 'done', more: 1 }))).toEqual({ type: 'done' });
     const refused = { type: 'refused', error: 'not the leader' };
-    expect(await ask(() => refused)).toEqual(refused);
-    for (const strange of [undefined, null, 7, 'done', {}, { type: 'ok' }, { type: 'refused' }]) {
-      expect(await ask(() => strange)).toMatchObject({ type: 'unknown' });
+    expect(await send(() => refused)).toEqual(refused);
+    for (const invalid of [undefined, null, 7, 'done', {}, { type: 'ok' }, { type: 'refused' }]) {
+      expect(await send(() => invalid)).toMatchObject({ type: 'unknown' });
     }
     const lost = new Error('socket hang up');
-    expect(await ask(async () => Promise.reject(lost))).toEqual({
+    expect(await send(async () => Promise.reject(lost))).toEqual({
       type: 'unknown',
       error: 'socket hang up',
     });
     const unsent = new NeverSentError('nobody listens');
-    expect(await ask(async () => Promise.reject(unsent))).toMatchObject({ type: 'refused' });
+    expect(await send(async () => Promise.reject(unsent))).toMatchObject({ type: 'refused' });
   },
 );
 
-test('a request that does not come back is given up', async () => {
+test('an admin request that never settles times out with an unknown outcome', async () => {
   expect(await changed(() => new Promise(() => {}))).toMatchObject({
     type: 'unknown',
-    error: expect.stringContaining('did not end within') as unknown,
+    error: expect.stringContaining('timed out') as unknown,
   });
 });
 
-test('members are lists of names; whoever tells something else tells nothing', async () => {
-  const told = async (answer: unknown) =>
-    guarded({ members: async () => answer }).members?.('', LIMIT_NS);
-  expect(await told({ voters: ['n1', 'n2'] })).toEqual({
+test('a member list is accepted only if it consists of node names', async () => {
+  const parse = async (response: unknown) =>
+    guarded({ members: async () => response }).members?.('', LIMIT_NS);
+  expect(await parse({ voters: ['n1', 'n2'] })).toEqual({
     voters: ['n1', 'n2'],
     outgoing: [],
     learners: [],
   });
-  const whole = { voters: ['n1'], outgoing: ['n2'], learners: ['n3'] };
-  expect(await told(whole)).toEqual(whole);
-  for (const strange of [undefined, null, [], { voters: 'n1' }, { voters: [1] }]) {
-    expect(await told(strange)).toBeUndefined();
+  const complete = { voters: ['n1'], outgoing: ['n2'], learners: ['n3'] };
+  expect(await parse(complete)).toEqual(complete);
+  for (const invalid of [undefined, null, [], { voters: 'n1' }, { voters: [1] }]) {
+    expect(await parse(invalid)).toBeUndefined();
   }
   expect(
     await guarded({ members: async () => Promise.reject(new Error('down')) }).members?.('', 1),
   ).toBeUndefined();
 });
 
-test('what the file cannot do is not there', () => {
+test('admin operations that the target file does not define are absent', () => {
   expect(guarded({})).toEqual({});
   expect(Object.keys(guarded({ members: () => undefined }))).toEqual(['members']);
 });
 
-test('an admin of a target file holds what Gong knows, and functions only', () => {
+test("a target file's admin object may contain only known functions", () => {
   const target = {
     functions: ['read'],
     promises: () => ({ consistency: 'linearizable' }),
@@ -76,6 +79,6 @@ test('an admin of a target file holds what Gong knows, and functions only', () =
   };
   const read = (admin: unknown) => () => asDefinition('./mine.ts', { ...target, admin });
   expect(read({ members: () => undefined })).not.toThrow();
-  expect(read({ members: 'n1' })).toThrow('target.admin is no object of functions');
-  expect(read({ member: () => undefined })).toThrow('target.admin.member is not known');
+  expect(read({ members: 'n1' })).toThrow('target.admin has the wrong type');
+  expect(read({ member: () => undefined })).toThrow('target.admin.member');
 });

@@ -24,100 +24,98 @@ import { WrittenTypes } from './values.ts';
 
 type Settings = Readonly<Record<string, string>>;
 
-/** How much longer than its limit a probe may take before it is given up. */
+/** How far a probe may overrun its timeout before it is abandoned. */
 const PROBE_GRACE_MS = 250;
 
 export const DEFAULT_READ_MODE = 'default';
 
-/** A target of a target file, held to the contract that the harness relies on. */
+/** Wraps a target file's definition and enforces the contract that the harness relies on. */
 export function guardedTarget(
   definition: TargetDefinition,
-  parts: { readonly code: UserCode; readonly name: string },
+  setup: { readonly code: UserCode; readonly name: string },
 ): Target {
-  const { code } = parts;
+  const { code } = setup;
   const written = new WrittenTypes();
   const hasLeader = definition.hasLeader ?? false;
-  const places = { here: process.cwd(), folder: path.dirname(path.resolve(code.file)) };
+  const searchDirs = { here: process.cwd(), folder: path.dirname(path.resolve(code.file)) };
   const missing = new Set<string>();
   const { roles, answersAlone = false } = definition;
-  /** The role of each node that was launched, by its URL. */
-  const roleAt = new Map<string, string | undefined>();
+  /** The role of each launched node, by URL. */
+  const roleByUrl = new Map<string, string | undefined>();
   const withRoles = (request: LaunchRequest): LaunchRequest => {
     if (roles === undefined) return request;
     const names = roleNames(roles, request);
-    roleAt.set(`http://${request.host}:${request.clientPort}`, names[request.node]);
+    roleByUrl.set(`http://${request.host}:${request.clientPort}`, names[request.node]);
     return { ...request, roles: names };
   };
   return {
-    name: definition.name ?? parts.name,
+    name: definition.name ?? setup.name,
     readModes: [...(definition.readModes ?? [DEFAULT_READ_MODE])],
     functions: [...definition.functions],
     hasLeader,
     roles,
     answersAlone,
-    promises: (context) => promisesOf(definition, code, context),
+    promises: (context) => callPromises(definition, code, context),
     resolveSettings: (settings) => resolveSettings(definition, code, settings),
-    ...(definition.launch === undefined
-      ? {}
-      : {
-          launch(request: LaunchRequest) {
-            const found = findPaths(launch(definition, code, withRoles(request)), places);
-            for (const one of found.missing) missing.add(one);
-            return found.spec;
-          },
-          launchNotes: () => [...missing],
-          versions: {},
-          fatalPatterns: [...(definition.fatalPatterns ?? [])],
-        }),
-    ...(definition.electionTimeoutNsMax === undefined
-      ? {}
-      : { electionTimeoutNsMax: (settings: Settings) => timeoutOf(definition, code, settings) }),
+    ...(definition.launch !== undefined && {
+      launch(request: LaunchRequest) {
+        const found = findPaths(launch(definition, code, withRoles(request)), searchDirs);
+        for (const one of found.missing) missing.add(one);
+        return found.spec;
+      },
+      launchNotes: () => [...missing],
+      versions: {},
+      fatalPatterns: [...(definition.fatalPatterns ?? [])],
+    }),
+    ...(definition.electionTimeoutNsMax !== undefined && {
+      electionTimeoutNsMax: (settings: Settings) => readTimeout(definition, code, settings),
+    }),
     probe: (url, timeoutNs) =>
-      probe({ definition, code, hasLeader, role: roleAt.get(url) }, url, timeoutNs),
+      probe({ definition, code, hasLeader, role: roleByUrl.get(url) }, url, timeoutNs),
     connect: (url: string, options: ConnectOptions): Client =>
       new GuardedClient(code, () => definition.connect(url, options), written, options.model),
     ...(definition.admin === undefined ? {} : { admin: guardedAdmin(definition.admin, code) }),
   };
 }
 
-/** Calls a function of the file that must answer at once. @throws UserError (`usage`, GONG-E144) */
-function call<T>(code: UserCode, member: string, act: () => T): T {
+/** Calls a synchronous function of the target file. @throws UserError (`usage`, GONG-E144) */
+function callTarget<T>(code: UserCode, member: string, act: () => T): T {
   try {
     return code.run(act);
   } catch (error) {
-    throw misbehaved(code, `${member} threw: ${errorText(error)}`, error);
+    throw targetError(code, `${member} threw: ${errorText(error)}`, error);
   }
 }
 
-function misbehaved(code: UserCode, what: string, cause?: unknown): UserError {
+function targetError(code: UserCode, what: string, cause?: unknown): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E144',
     what: `${code.file}: ${what}`,
-    why: 'Gong cannot go on without what it was to return',
-    fix: 'correct it in the file; see docs/own-store.md',
+    why: 'Gong cannot continue without a valid return value',
+    fix: 'correct the function in the target file; see docs/own-store.md',
     cause,
   });
 }
 
-function promisesOf(
+function callPromises(
   definition: TargetDefinition,
   code: UserCode,
   context: PromiseContext,
 ): ConsistencyPromise {
-  const promise = asPromise(call(code, 'promises', () => definition.promises(context)));
+  const promise = asPromise(callTarget(code, 'promises', () => definition.promises(context)));
   if (promise === undefined) {
-    throw misbehaved(
+    throw targetError(
       code,
       "promises returned neither { consistency: 'linearizable' } nor { consistency: 'weaker', note }",
     );
   }
   const problem = findWeaknessProblem(promise);
-  if (problem !== undefined) throw misbehaved(code, `in the result of promises, ${problem}`);
+  if (problem !== undefined) throw targetError(code, `in the result of promises, ${problem}`);
   return promise;
 }
 
-/** What it throws is about the settings, not about the file. */
+/** An exception from the file's `resolveSettings` means invalid settings, not a broken file. */
 function resolveSettings(
   definition: TargetDefinition,
   code: UserCode,
@@ -129,9 +127,9 @@ function resolveSettings(
     throw new UserError({
       kind: 'usage',
       code: 'GONG-E148',
-      what: `--set ${first}: ${code.file} has no tunables`,
-      why: 'its target has no resolveSettings',
-      fix: 'leave --set out, or add resolveSettings to the file',
+      what: `--set ${first}: ${code.file} has no settings`,
+      why: 'the target does not define resolveSettings',
+      fix: 'remove --set, or add resolveSettings to the target file',
     });
   }
   let resolved: unknown;
@@ -141,44 +139,44 @@ function resolveSettings(
     throw new UserError({
       kind: 'usage',
       code: 'GONG-E148',
-      what: `${code.file} does not take these settings: ${errorText(error)}`,
-      why: `--set gave ${first === undefined ? 'nothing' : JSON.stringify(settings)}`,
-      fix: 'correct --set, or resolveSettings in the file',
+      what: `${code.file} rejected the settings: ${errorText(error)}`,
+      why: `the values from --set were: ${first === undefined ? 'none' : JSON.stringify(settings)}`,
+      fix: 'correct --set, or resolveSettings in the target file',
       cause: error,
     });
   }
   if (isTexts(resolved)) return resolved;
-  throw misbehaved(code, 'resolveSettings returned no object of texts');
+  throw targetError(code, 'resolveSettings must return an object of strings');
 }
 
 function launch(definition: TargetDefinition, code: UserCode, request: LaunchRequest): LaunchSpec {
-  const spec: unknown = call(code, 'launch', () => definition.launch?.(request));
-  if (!isRecord(spec)) throw misbehaved(code, 'launch returned no object with a command');
+  const spec: unknown = callTarget(code, 'launch', () => definition.launch?.(request));
+  if (!isRecord(spec)) throw targetError(code, 'launch must return an object with a command');
   const { command, args = [], env = {}, cwd } = spec;
   if (typeof command !== 'string' || command === '') {
-    throw misbehaved(code, 'launch returned no command');
+    throw targetError(code, 'launch returned no command');
   }
   if (!Array.isArray(args) || !args.every((one) => typeof one === 'string')) {
-    throw misbehaved(code, 'launch returned args that are no list of texts');
+    throw targetError(code, 'launch must return args as an array of strings');
   }
-  if (!isTexts(env)) throw misbehaved(code, 'launch returned an env that is no object of texts');
+  if (!isTexts(env)) throw targetError(code, 'launch must return env as an object of strings');
   if (cwd !== undefined && typeof cwd !== 'string') {
-    throw misbehaved(code, 'launch returned a cwd that is no text');
+    throw targetError(code, 'launch must return cwd as a string');
   }
   return { command, args, env, ...(cwd === undefined ? {} : { cwd }) };
 }
 
-function timeoutOf(definition: TargetDefinition, code: UserCode, settings: Settings): number {
-  const ns: unknown = call(code, 'electionTimeoutNsMax', () =>
+function readTimeout(definition: TargetDefinition, code: UserCode, settings: Settings): number {
+  const ns: unknown = callTarget(code, 'electionTimeoutNsMax', () =>
     definition.electionTimeoutNsMax?.(settings),
   );
   if (typeof ns === 'number' && Number.isFinite(ns) && ns > 0) return ns;
-  throw misbehaved(code, 'electionTimeoutNsMax returned no number of nanoseconds above 0');
+  throw targetError(code, 'electionTimeoutNsMax must return a positive number of nanoseconds');
 }
 
-/** @throws UserError (`usage`, GONG-E146) when an error has escaped earlier; for nothing else */
+/** @throws UserError (`usage`, GONG-E146) only after an uncaught error in the target file */
 async function probe(
-  parts: {
+  setup: {
     readonly definition: TargetDefinition;
     readonly code: UserCode;
     readonly hasLeader: boolean;
@@ -187,7 +185,7 @@ async function probe(
   url: string,
   timeoutNs: number,
 ): Promise<NodeStatus | ProbeFailure | undefined> {
-  const { definition, code, hasLeader, role } = parts;
+  const { definition, code, hasLeader, role } = setup;
   code.throwEscaped();
   let status: unknown;
   try {
@@ -195,19 +193,19 @@ async function probe(
       definition.probe(url, timeoutNs, role),
     );
   } catch (error) {
-    if (error instanceof Overdue) return { failure: 'its probe had no answer in time' };
-    return { failure: `its probe failed: ${errorText(error)}` };
+    if (error instanceof Overdue) return { failure: 'the probe timed out' };
+    return { failure: `the probe failed: ${errorText(error)}` };
   }
   if (status === undefined) return undefined;
-  if (!isRecord(status)) return { failure: 'its probe returned neither an object nor undefined' };
-  const read = statusOf(status);
+  if (!isRecord(status)) return { failure: 'the probe returned neither an object nor undefined' };
+  const read = parseStatus(status);
   const isOutsideElections =
     role !== undefined && read.role === undefined && read.term === undefined;
   if (hasLeader && !isOutsideElections && (read.role === undefined || read.term === undefined)) {
     return {
       failure:
-        `its probe told ${oneLine(shown(status))}, and of a target with hasLeader it must tell ` +
-        `a role (${ROLES.join(', ')}) and a term (a number)`,
+        `the probe returned ${oneLine(shown(status))}, but with hasLeader it must return a ` +
+        `role (${ROLES.join(', ')}) and a term (a number)`,
     };
   }
   return read;
@@ -215,8 +213,8 @@ async function probe(
 
 const ROLES = ['leader', 'follower', 'candidate', 'pre-candidate'] as const;
 
-/** What is of another type than it should be counts as not told. */
-function statusOf(status: Record<string, unknown>): NodeStatus {
+/** Treats fields of the wrong type as absent. */
+function parseStatus(status: Record<string, unknown>): NodeStatus {
   const text = (name: string): string | undefined => {
     const value = status[name];
     return typeof value === 'string' ? value : undefined;

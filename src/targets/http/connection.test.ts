@@ -8,11 +8,11 @@ import { answerText, startRudeServer } from '../testing/rude-server.ts';
 import { Connection } from './connection.ts';
 
 const SECOND = 1_000_000_000;
-/** Of whatever ends before: generous, a busy machine is no bug. */
-const IN_TIME = 60 * SECOND;
+/** A generous timeout for requests that are expected to finish. */
+const GENEROUS_TIMEOUT_NS = 60 * SECOND;
 const GET = { method: 'GET', path: '/x' } as const;
 
-test('what is no HTTP is not sent', async () => {
+test('a request with an invalid path or header is never sent', async () => {
   await using server = await startRudeServer(() => {});
   await using connection = new Connection(server.url);
   const requests = [
@@ -23,49 +23,57 @@ test('what is no HTTP is not sent', async () => {
     { ...GET, headers: { a: '1\r\nb: 2' } },
   ];
   for (const request of requests) {
-    expect(await connection.exchange(request, IN_TIME)).toMatchObject({ type: 'never-sent' });
+    expect(await connection.exchange(request, GENEROUS_TIMEOUT_NS)).toMatchObject({
+      type: 'never-sent',
+    });
   }
   expect(server.accepted()).toBe(0);
 });
 
-test('headers and a body go as they are given, their length in bytes', async () => {
+test('headers and body are sent as given, with Content-Length in bytes', async () => {
   await using server = await startRudeServer((socket) => {
     socket.on('data', () => socket.write(answerText(200, 'é')));
   });
   await using connection = new Connection(server.url);
   const request = { method: 'PUT', path: '/x', body: '"é"' } as const;
-  expect(await connection.exchange(request, IN_TIME)).toMatchObject({ status: 200, body: 'é' });
-  await connection.exchange({ ...request, headers: { 'content-type': 'text/plain' } }, IN_TIME);
+  expect(await connection.exchange(request, GENEROUS_TIMEOUT_NS)).toMatchObject({
+    status: 200,
+    body: 'é',
+  });
+  await connection.exchange(
+    { ...request, headers: { 'content-type': 'text/plain' } },
+    GENEROUS_TIMEOUT_NS,
+  );
   const [plain = '', typed = ''] = server.seen;
   expect(plain).toMatch(/^PUT \/x HTTP\/1\.1\r\nHost: 127\.0\.0\.1:\d+\r\n/);
   expect(plain).toMatch(/Content-Type: application\/json\r\nContent-Length: 4\r\n\r\n"é"$/);
   expect(typed.match(/content-type: .*/gi)).toEqual(['content-type: text/plain']);
 });
 
-test('an interim answer is none, and one without a length ends with its connection', async () => {
+test('a 1xx response is skipped, and a response without a length ends when the connection closes', async () => {
   await using server = await startRudeServer((socket) => {
     socket.on('data', () => socket.end('HTTP/1.1 102 X\r\n\r\nHTTP/1.1 200 X\r\n\r\nto the end'));
   });
   await using connection = new Connection(server.url);
   for (let i = 0; i < 2; i++) {
-    const answer = { type: 'answer', status: 200, body: 'to the end' };
-    expect(await connection.exchange(GET, IN_TIME)).toEqual(answer);
+    const result = { type: 'answer', status: 200, body: 'to the end' };
+    expect(await connection.exchange(GET, GENEROUS_TIMEOUT_NS)).toEqual(result);
   }
   expect(server.accepted()).toBe(2);
 });
 
-test('an answer that is no HTTP is no answer', async () => {
+test("a response that is not HTTP leaves the request's outcome unknown", async () => {
   await using server = await startRudeServer((socket) => {
     socket.on('data', () => socket.write('220 mail.example ESMTP\r\n'));
   });
   await using connection = new Connection(server.url);
-  expect(await connection.exchange(GET, IN_TIME)).toMatchObject({
+  expect(await connection.exchange(GET, GENEROUS_TIMEOUT_NS)).toMatchObject({
     type: 'maybe-sent',
-    error: expect.stringContaining('no HTTP'),
+    error: expect.stringContaining('invalid HTTP'),
   });
 });
 
-test('an answer without an end is taken piece by piece, until the connection is given up', async () => {
+test('a streaming response is delivered in chunks until the connection is closed', async () => {
   await using server = await startRudeServer((socket) => {
     socket.on('data', () => {
       socket.write('HTTP/1.1 200 X\r\ntransfer-encoding: chunked\r\n\r\n2\r\nab\r\n');
@@ -75,22 +83,22 @@ test('an answer without an end is taken piece by piece, until the connection is 
   await using connection = new Connection(server.url);
   const taken = Promise.withResolvers<void>();
   let text = '';
-  const ended = connection.exchange(GET, Infinity, (piece) => {
-    text += Buffer.from(piece).toString();
+  const ended = connection.exchange(GET, Infinity, (chunk) => {
+    text += Buffer.from(chunk).toString();
     if (text === 'abc') taken.resolve();
   });
   await taken.promise;
   await connection[Symbol.asyncDispose]();
-  expect(await ended).toEqual({ type: 'maybe-sent', error: 'the connection was given up' });
+  expect(await ended).toEqual({ type: 'maybe-sent', error: 'the client closed the connection' });
 });
 
-test('over TLS nothing is sent to whom this machine does not trust', async () => {
+test('no request is sent to a server with an untrusted TLS certificate', async () => {
   const [cert, key, ca] = ['n1.pem', 'n1.key', 'ca.pem'].map((name) =>
     readFileSync(certificateFile(name), 'utf8'),
   );
-  let asked = 0;
+  let requestCount = 0;
   const server = https.createServer({ cert, key }, (_, response) => {
-    asked++;
+    requestCount++;
     response.end('safe');
   });
   server.listen(0, '127.0.0.1');
@@ -104,8 +112,11 @@ test('over TLS nothing is sent to whom this machine does not trust', async () =>
   const address = server.address();
   const url = `https://127.0.0.1:${typeof address === 'object' ? address?.port : 0}`;
   await using connection = new Connection(url);
-  expect(await connection.exchange(GET, IN_TIME)).toMatchObject({ type: 'never-sent' });
-  expect(asked).toBe(0);
+  expect(await connection.exchange(GET, GENEROUS_TIMEOUT_NS)).toMatchObject({ type: 'never-sent' });
+  expect(requestCount).toBe(0);
   tls.setDefaultCACertificates([...trusted, ca ?? '']);
-  expect(await connection.exchange(GET, IN_TIME)).toMatchObject({ type: 'answer', body: 'safe' });
+  expect(await connection.exchange(GET, GENEROUS_TIMEOUT_NS)).toMatchObject({
+    type: 'answer',
+    body: 'safe',
+  });
 });

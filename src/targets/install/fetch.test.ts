@@ -16,51 +16,52 @@ const STORE: Program = {
   suite: 'bullseye',
 };
 
-let place: string;
+let directory: string;
 beforeEach(() => {
-  place = mkdtempSync(path.join(tmpdir(), 'gong-programs-'));
-  vi.stubEnv('XDG_CACHE_HOME', path.join(place, 'cache'));
-  vi.stubEnv('PATH', `${place}/bin:${process.env['PATH']}`);
-  mkdirSync(path.join(place, 'bin'));
+  directory = mkdtempSync(path.join(tmpdir(), 'gong-programs-'));
+  vi.stubEnv('XDG_CACHE_HOME', path.join(directory, 'cache'));
+  vi.stubEnv('PATH', `${directory}/bin:${process.env['PATH']}`);
+  mkdirSync(path.join(directory, 'bin'));
 });
 afterEach(() => {
   vi.unstubAllEnvs();
-  rmSync(place, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 });
 
-function program(name: string, script: string): void {
-  const file = path.join(place, 'bin', name);
+function writeProgram(name: string, script: string): void {
+  const file = path.join(directory, 'bin', name);
   writeFileSync(file, `#!/bin/sh\n${script}\n`);
   chmodSync(file, 0o755);
 }
 
-/** Stands in for Debian's tools: nothing is asked of a network. */
+/** Installs fake Debian tools that never use the network. */
 function fakeDebian(update: string = ''): void {
-  program(
+  writeProgram(
     'apt-get',
-    `echo "$*" >> ${place}/asked
+    `echo "$*" >> ${directory}/asked
      case $1 in
        update) ${update === '' ? ':' : update} ;;
        download) for last; do :; done; touch "$last.deb" ;;
      esac`,
   );
-  program(
+  writeProgram(
     'dpkg-deb',
     `mkdir -p "$3/usr/bin" "$3/usr/lib/x86_64-linux-gnu"
      printf '#!/bin/sh\\n' > "$3/usr/bin/gong-test-store"; chmod +x "$3/usr/bin/gong-test-store"`,
   );
 }
 
-const asked = (): readonly string[] => readFileSync(`${place}/asked`, 'utf8').trim().split('\n');
+const aptCalls = (): readonly string[] =>
+  readFileSync(`${directory}/asked`, 'utf8').trim().split('\n');
 
-test('a program in PATH is taken as it is, and nothing is fetched', async () => {
-  program(STORE.command, '');
-  const file = path.join(place, 'bin', STORE.command);
+test('a program in PATH is used without fetching anything', async () => {
+  writeProgram(STORE.command, '');
+  const file = path.join(directory, 'bin', STORE.command);
   expect(await fetchProgram(STORE)).toBe(file);
   expect(findProgram(STORE)).toEqual({ file, env: {}, isFetched: false });
 });
 
-test('a target whose program is missing says how to fetch it', () => {
+test('a missing program causes an error that explains how to fetch it', () => {
   vi.stubEnv('PATH', '');
   expect(() => requireProgram('consul')).toThrow(
     expect.objectContaining({
@@ -70,15 +71,15 @@ test('a target whose program is missing says how to fetch it', () => {
   );
 });
 
-describe.runIf((await debianMirror()) !== undefined)('on a machine with Debian packages', () => {
-  test('packages are unpacked into the cache, once, and nothing else is left', async () => {
+describe.runIf((await debianMirror()) !== undefined)('on a machine with a Debian mirror', () => {
+  test('packages are unpacked into the cache once, without leaving temporary files', async () => {
     fakeDebian();
     const file = await fetchProgram(STORE);
     expect(file).toBe(
-      path.join(place, 'cache/gong/programs/store-bullseye/usr/bin', STORE.command),
+      path.join(directory, 'cache/gong/programs/store-bullseye/usr/bin', STORE.command),
     );
-    expect(asked()).toHaveLength(2);
-    expect(asked()[1]).toMatch(/^download .* store libstore1$/);
+    expect(aptCalls()).toHaveLength(2);
+    expect(aptCalls()[1]).toMatch(/^download .* store libstore1$/);
     const libraries = path.join(directoryOf(STORE), 'usr/lib/x86_64-linux-gnu');
     expect(findProgram(STORE)).toEqual({
       file,
@@ -87,29 +88,29 @@ describe.runIf((await debianMirror()) !== undefined)('on a machine with Debian p
       root: directoryOf(STORE),
     });
     expect(await fetchProgram(STORE)).toBe(file);
-    expect(asked(), 'the second call asks nobody').toHaveLength(2);
+    expect(aptCalls(), 'the second call does not run apt-get').toHaveLength(2);
     expect(await readdir(path.dirname(directoryOf(STORE)))).toEqual(['store-bullseye']);
   });
 
-  test("a release that the mirror has given up is taken from Debian's archive", async () => {
-    fakeDebian(`[ -e ${place}/once ] || {
-      touch ${place}/once
+  test("a release that the mirror no longer has is fetched from Debian's archive", async () => {
+    fakeDebian(`[ -e ${directory}/once ] || {
+      touch ${directory}/once
       echo "E: The repository 'x bullseye Release' does not have a Release file." >&2; exit 100
     }`);
-    const said: string[] = [];
-    await fetchProgram(STORE, { onProgress: (line) => said.push(line) });
-    expect(said).toHaveLength(2);
-    expect(said[1]).toContain('from http://archive.debian.org/debian');
+    const progress: string[] = [];
+    await fetchProgram(STORE, { onProgress: (line) => progress.push(line) });
+    expect(progress).toHaveLength(2);
+    expect(progress[1]).toContain('from http://archive.debian.org/debian');
   });
 
-  test('a package that cannot be had is an error with its reason, and leaves nothing', async () => {
+  test("a failed download reports apt's error and leaves no files", async () => {
     fakeDebian('echo "E: Failed to fetch http://mirror/x  Could not resolve" >&2; exit 100');
     await expect(fetchProgram(STORE)).rejects.toMatchObject({
       code: 'GONG-E400',
       kind: 'infrastructure',
       why: 'Failed to fetch http://mirror/x  Could not resolve',
     });
-    expect(asked(), 'no other address is tried').toHaveLength(1);
+    expect(aptCalls(), 'the archive is not tried').toHaveLength(1);
     expect(await readdir(path.dirname(directoryOf(STORE)))).toEqual([]);
   });
 });

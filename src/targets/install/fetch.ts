@@ -2,8 +2,9 @@ import { existsSync } from 'node:fs';
 import { glob, mkdir, mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { output } from '../../clusters/docker/images/command.ts';
-import { debianMirror } from '../../clusters/docker/images/debian-packages.ts';
+import { aptOptions, debianMirror } from '../../clusters/docker/images/debian-packages.ts';
 import { defined } from '../../lib/assert.ts';
+import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { Program } from './catalog.ts';
 import { directoryOf, fileIn, findProgram } from './find.ts';
@@ -14,15 +15,14 @@ export interface FetchOptions {
   readonly onProgress?: ((line: string) => void) | undefined;
 }
 
-/** Where Debian keeps releases that its mirrors have given up. */
-const ARCHIVE = 'http://archive.debian.org/debian';
+/** Debian's archive of releases that the mirrors no longer carry. */
+const DEBIAN_ARCHIVE_URL = 'http://archive.debian.org/debian';
 
 /**
- * Unpacks the packages of a program into the user's cache. Installs nothing and needs no root. Does nothing
- * when the program is there.
+ * Unpacks a program's packages into the user's cache, unless it is already available, and returns
+ * the executable's path. This installs nothing and does not need root.
  *
- * @returns the program's file
- * @throws UserError (`infrastructure`, GONG-E400) when a package cannot be had
+ * @throws UserError (`infrastructure`, GONG-E400) when a package cannot be downloaded
  */
 export async function fetchProgram(program: Program, options: FetchOptions = {}): Promise<string> {
   if (program.runtime !== undefined) await fetchProgram(program.runtime, options);
@@ -38,17 +38,17 @@ export async function fetchProgram(program: Program, options: FetchOptions = {})
       await output('dpkg-deb', ['--extract', file, root], options.signal);
     }
     const file = fileIn(root, program);
-    if (file === undefined) throw new Error(`the packages have no ${program.command}`);
+    if (file === undefined) throw new Error(`the packages do not contain ${program.command}`);
     await relocate(root, file);
-    // Another process may have fetched it meanwhile, and may be running it.
+    // Another process may have fetched the program meanwhile, and may be running it.
     if (findProgram(program) === undefined) {
       await rm(to, { recursive: true, force: true });
       await rename(root, to);
     }
-    return defined(findProgram(program), 'a program that was unpacked is found').file;
+    return defined(findProgram(program), 'the unpacked program can be found').file;
   } catch (cause) {
     options.signal?.throwIfAborted();
-    throw notToBeHad(program, cause);
+    throw fetchError(program, cause);
   } finally {
     await rm(scratch, { recursive: true, force: true });
   }
@@ -61,7 +61,7 @@ async function download(
   { signal, onProgress }: FetchOptions,
 ): Promise<void> {
   const mirror = await debianMirror();
-  if (mirror === undefined) throw new Error('/etc/apt names no mirror of Debian');
+  if (mirror === undefined) throw new Error('no Debian mirror is configured in /etc/apt');
   const packages = path.join(scratch, 'packages');
   await mkdir(path.join(scratch, 'lists/partial'), { recursive: true });
   await mkdir(packages);
@@ -70,21 +70,18 @@ async function download(
     `Dir::Etc::sourcelist=${list}`,
     'Dir::Etc::sourceparts=-',
     `Dir::State::Lists=${scratch}/lists`,
-    `Dir::Cache=${scratch}`,
-    // As if nothing were installed, so that every dependency is named.
-    'Dir::State::status=/dev/null',
-    'Debug::NoLocking=1',
-    'APT::Sandbox::User=',
-    'Acquire::Retries=2',
-    'Acquire::http::Timeout=20',
+    ...aptOptions(scratch),
   ].flatMap((option) => ['-o', option]);
   const from = async (uri: string, more: string): Promise<void> => {
-    onProgress?.(`fetching ${program.packages.join(', ')} of Debian ${program.suite} from ${uri}`);
+    onProgress?.(`fetching ${program.packages.join(', ')} (Debian ${program.suite}) from ${uri}`);
     const options = `[signed-by=/usr/share/keyrings/debian-archive-keyring.gpg${more}]`;
     await writeFile(list, `deb ${options} ${uri} ${program.suite} main\n`);
     await output('apt-get', ['update', '--error-on=any', ...flags], signal);
-    const names = new Set([...program.packages, ...(await dependenciesOf(program, flags, signal))]);
-    // It downloads into the directory that it runs in.
+    const names = new Set([
+      ...program.packages,
+      ...(await dependencyNames(program, flags, signal)),
+    ]);
+    // `apt-get download` writes to its working directory.
     const get = ['apt-get', 'download', ...flags, ...names];
     await output('env', [`--chdir=${packages}`, ...get], signal);
   };
@@ -92,16 +89,16 @@ async function download(
     await from(mirror, '');
   } catch (error) {
     signal?.throwIfAborted();
-    // Another address helps only when the mirror answered that it has no such release.
+    // The archive helps only if the mirror reported that it lacks the release.
     if (!/does not have a Release file|no longer has a Release file/.test(String(error)))
       throw error;
-    // What is in the archive is not signed anew.
-    await from(ARCHIVE, ' check-valid-until=no');
+    // Archived releases are not signed again, so their signatures have expired.
+    await from(DEBIAN_ARCHIVE_URL, ' check-valid-until=no');
   }
 }
 
-/** The packages that a program needs beside its own. The C library is among them if the machine's is older. */
-async function dependenciesOf(
+/** Lists the dependencies to fetch. This includes the C library if the machine's is older. */
+async function dependencyNames(
   { packages, dependencies }: Program,
   flags: readonly string[],
   signal: AbortSignal | undefined,
@@ -116,18 +113,19 @@ async function dependenciesOf(
     .filter((name) => dependencies.test(name));
 }
 
-function notToBeHad({ target, packages, suite }: Program, cause: unknown): UserError {
+function fetchError({ target, packages, suite }: Program, cause: unknown): UserError {
   const hasApt = existsSync('/usr/bin/apt-get');
-  const said = cause instanceof Error ? cause.message : String(cause);
-  const line = said.split('\n').find((one) => one.startsWith('E: ')) ?? said.split('\n')[0] ?? '';
+  const message = errorMessage(cause);
+  const line =
+    message.split('\n').find((one) => one.startsWith('E: ')) ?? message.split('\n')[0] ?? '';
   return new UserError({
     kind: 'infrastructure',
     code: 'GONG-E400',
-    what: `${target} cannot be fetched: Debian's ${packages.join(', ')} of ${suite}`,
+    what: `could not fetch ${target} (Debian ${suite} packages: ${packages.join(', ')})`,
     why: hasApt ? line.replace(/^E: /, '') : 'this machine has no apt-get',
     fix: hasApt
-      ? `see that \`apt-get update\` works here and try again; or install ${target} so that PATH has it`
-      : `install ${target} so that PATH has it`,
+      ? `check that \`apt-get update\` works and try again, or install ${target} in PATH`
+      : `install ${target} in PATH`,
     cause,
   });
 }

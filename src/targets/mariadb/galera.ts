@@ -3,12 +3,12 @@ import { addressesOf, directAddress } from '../relay/announced.ts';
 import type { Place } from '../relay/tcp.ts';
 import type { Member, RelayPlan } from './relay.ts';
 
-/** What a node of a Galera cluster needs beyond a single server. */
+/** The additional configuration of a node in a Galera cluster. */
 export interface GaleraNode {
   readonly args: readonly string[];
-  /** True for the node that founds the cluster. The others get their data from it. */
+  /** True for the node that bootstraps the cluster. The others copy their data from it. */
   readonly isFounder: boolean;
-  /** Undefined when nodes reach each other directly. */
+  /** Undefined when nodes connect to each other directly. */
   readonly relay: RelayPlan | undefined;
 }
 
@@ -23,13 +23,13 @@ const TIMEOUTS = [
   'gmcast.time_wait=PT1S',
 ];
 
-/** @param base - the folder `usr` of the unpacked packages */
+/** @param base - the `usr` directory of the unpacked packages */
 export function galeraNode(request: LaunchRequest, base: string): GaleraNode {
   const {
     listens: { host, port },
     others,
     relay,
-  } = placesOf(request);
+  } = assignAddresses(request);
   const provider = [
     `gmcast.listen_addr=tcp://${host}:${port}`,
     `ist.recv_addr=${host}:${port - 1}`,
@@ -54,14 +54,14 @@ export function galeraNode(request: LaunchRequest, base: string): GaleraNode {
   return { args, isFounder: request.node === request.initial[0], relay };
 }
 
-interface Places {
+interface GaleraAddresses {
   readonly listens: Place;
   readonly others: readonly Place[];
   readonly relay: RelayPlan | undefined;
 }
 
-/** Each node gets loopback addresses of its own, so that it can use three of the cluster's ports. */
-function placesOf(request: LaunchRequest): Places {
+/** Gives each node its own loopback addresses, so that it can use three of the cluster's ports. */
+function assignAddresses(request: LaunchRequest): GaleraAddresses {
   const { node, common, peerPort, peers } = request;
   const addresses = addressesOf(request);
   if (addresses === undefined) {

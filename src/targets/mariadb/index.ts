@@ -1,6 +1,6 @@
 import type { Weakness } from '../../contracts/anomaly.ts';
 import type { Target } from '../../contracts/target.ts';
-import { UserError } from '../../lib/user-error.ts';
+import { usageError } from '../../lib/failure-message.ts';
 import { isOnAnyServer, type ServerSettings } from '../sql/server-settings.ts';
 import type { Tunables } from '../sql/settings.ts';
 import {
@@ -19,11 +19,11 @@ import { MYSQL_WIRE } from './wire.ts';
 const EARLY_VISIBILITY: Weakness = {
   // If the undone write overlapped the previous one, the history cannot show which read was wrong.
   allows: ['dirty-read', 'stale-or-lost'],
-  note: 'without a synced binary log InnoDB shows a commit before it is durable, and a crash may undo it',
+  note: 'without a synced binary log, InnoDB makes a commit visible before it is durable, and a crash may undo it',
   faults: CRASH_FAULTS,
 };
 
-/** MariaDB: one server, or a Galera cluster in which every node takes writes. */
+/** Creates the MariaDB target: one server, or a multi-primary Galera cluster. */
 export function makeMariadbTarget(): Target {
   return sqlTarget({
     name: 'mariadb',
@@ -32,14 +32,14 @@ export function makeMariadbTarget(): Target {
     levels: ['read-uncommitted', 'read-committed', 'repeatable-read', 'serializable'],
     choices: { snapshotIsolation: ['false', 'true'] },
     readModes: ['sync-wait', 'local'],
-    documented,
+    documented: guarantee,
     prepare: prepareMariadbSession,
     // The packager's name follows the version: `10.11.18-MariaDB-0+deb12u1`.
     readVersion: async (query) => (await readVersion(query))?.replace(/-MariaDB.*/, ''),
     readSettings,
     launch: mariadbNode,
-    remarks: (tunables, { nodes, isLaunched }) =>
-      nodes === 1 ? [] : remarksOnGalera(tunables, isLaunched),
+    remarks: (config, { nodes, isLaunched }) =>
+      nodes === 1 ? [] : galeraWarnings(config, isLaunched),
     fatalPatterns: [
       /InnoDB: Assertion failure/,
       /Assertion `.*' failed/,
@@ -48,7 +48,7 @@ export function makeMariadbTarget(): Target {
   });
 }
 
-/** TiDB. Its repeatable read is snapshot isolation, and it has no serializable. */
+/** Creates the TiDB target. Repeatable read, its strongest level, is snapshot isolation. */
 export function makeTidbTarget(): Target {
   return sqlTarget({
     name: 'tidb',
@@ -63,10 +63,10 @@ export function makeTidbTarget(): Target {
           ? 'snapshot-isolation'
           : 'read-committed',
     }),
-    async prepare(query, tunables) {
-      await prepareSession(query, tunables);
+    async prepare(query, config) {
+      await prepareSession(query, config);
       // Read committed takes effect only in pessimistic transactions.
-      const mode = tunables.isolation === 'read-committed' ? 'pessimistic' : tunables['txnMode'];
+      const mode = config.isolation === 'read-committed' ? 'pessimistic' : config['txnMode'];
       await query(`SET SESSION tidb_txn_mode = '${mode}', tidb_retry_limit = 0`);
       return undefined;
     },
@@ -79,7 +79,7 @@ async function readVersion(query: Query): Promise<string | undefined> {
   return (await query('SELECT VERSION()')).value;
 }
 
-/** @throws UserError (`usage`, GONG-E572) when the user asks for snapshot isolation and the server has none */
+/** @throws UserError (`usage`, GONG-E572) when snapshot isolation is requested but unsupported */
 async function readSettings(
   query: Query,
   _: Tunables,
@@ -87,12 +87,11 @@ async function readSettings(
 ): Promise<ServerSettings> {
   const hasSnapshotIsolation = await isEnabled(query, 'innodb_snapshot_isolation');
   if (requested === 'true' && hasSnapshotIsolation === undefined) {
-    throw new UserError({
-      kind: 'usage',
+    throw usageError({
       code: 'GONG-E572',
       what: 'mariadb.snapshotIsolation=true needs a newer server',
       why: 'the server has no variable innodb_snapshot_isolation',
-      fix: 'upgrade the server, or leave the setting out',
+      fix: 'upgrade the server, or remove the setting',
     });
   }
   const read = async (name: string): Promise<string> =>
@@ -106,13 +105,13 @@ async function readSettings(
   };
 }
 
-function documented(tunables: Tunables, { nodes, readMode, servers }: Deployment): Documented {
+function guarantee(config: Tunables, { nodes, readMode, servers }: Deployment): Documented {
   const isOwnCluster = nodes > 1 && servers['syncedBinlog'] === undefined;
   // Galera nodes that Gong starts have no binary log. A commit survives as long as one node does.
   const weaknesses = isOwnCluster
     ? [{ ...EARLY_VISIBILITY, faults: ['kill:all'] }]
     : crashWeaknesses(servers);
-  const single = { ...alone(tunables), weaknesses };
+  const single = { ...singleServerGuarantee(config), weaknesses };
   // A single endpoint may be one node of a cluster, or a load balancer.
   if (nodes === 1 && !isOnAnyServer(servers, 'galera', 'true')) return single;
   // Galera's manual, "Isolation Levels": no weaker than on one server, but serializable holds only within a node.
@@ -121,22 +120,22 @@ function documented(tunables: Tunables, { nodes, readMode, servers }: Deployment
   const mayLag = readMode === 'local' || isOnAnyServer(servers, 'galera', 'false');
   if (!mayLag) return { ...single, isolation };
   const { allows = [], note } = single.weaker ?? {};
-  const notes = ['a node answers from what it has applied', ...(note === undefined ? [] : [note])];
+  const notes = ['a node serves reads from its local state', ...(note === undefined ? [] : [note])];
   const weaker = { allows: ['stale-read' as const, ...allows], note: notes.join(', and ') };
   return { ...single, isolation, weaker };
 }
 
-function alone({ isolation, snapshotIsolation }: Tunables): Documented {
+function singleServerGuarantee({ isolation, snapshotIsolation }: Tunables): Documented {
   if (isolation === 'read-uncommitted') {
-    const note = 'reads see writes that are not committed';
+    const note = 'reads see uncommitted writes';
     return { isolation, weaker: { allows: ['dirty-read', 'failed-write-visible'], note } };
   }
   if (isolation !== 'repeatable-read') return { isolation };
-  // Without innodb_snapshot_isolation a write sees the latest row and not the snapshot, so updates get lost.
+  // Without innodb_snapshot_isolation, writes see the latest row, so updates can be lost.
   return { isolation: snapshotIsolation === 'true' ? 'snapshot-isolation' : 'read-committed' };
 }
 
-/** The weaknesses of servers of `--endpoints` that are less durable than those that Gong starts. */
+/** Returns the weaknesses of external servers that are less durable than launched ones. */
 function crashWeaknesses(servers: ServerSettings): readonly Weakness[] {
   const unsynced = ['0', '2'].find((value) =>
     isOnAnyServer(servers, 'innodb_flush_log_at_trx_commit', value),
@@ -148,12 +147,13 @@ function crashWeaknesses(servers: ServerSettings): readonly Weakness[] {
   return isOnAnyServer(servers, 'syncedBinlog', 'false') ? [EARLY_VISIBILITY] : [];
 }
 
-function remarksOnGalera({ isolation }: Tunables, isLaunched: boolean): readonly string[] {
+function galeraWarnings({ isolation }: Tunables, isLaunched: boolean): readonly string[] {
   const weak =
-    'Galera keeps serializable only within a node, so transactions are judged as read-committed. A stronger ' +
-    'test is --isolation repeatable-read --set mariadb.snapshotIsolation=true';
+    'Galera guarantees serializable only within one node, so transactions are checked as ' +
+    'read-committed. For a stronger test, pass --isolation repeatable-read --set ' +
+    'mariadb.snapshotIsolation=true';
   const open =
-    "Galera runs as root, and its ports on loopback ask this machine's other users for no password";
+    'Galera runs as root, and other users of this machine can connect to its loopback ports without a password';
   return [
     ...(isolation === 'serializable' ? [weak] : []),
     ...(isLaunched && process.getuid?.() === 0 ? [open] : []),

@@ -25,11 +25,11 @@ export async function prepareSession(query: Query, { isolation }: Tunables): Pro
 /** Sets up a client's session in MariaDB. See `SqlSystem.prepare`. */
 export async function prepareMariadbSession(
   query: Query,
-  tunables: Tunables,
+  config: Tunables,
   { readMode, endpoints }: { readonly readMode: string; readonly endpoints: number },
 ): Promise<RollbackCheck | undefined> {
-  await prepareSession(query, tunables);
-  if (tunables['snapshotIsolation'] === 'true')
+  await prepareSession(query, config);
+  if (config['snapshotIsolation'] === 'true')
     await query('SET SESSION innodb_snapshot_isolation = ON');
   else await queryIfKnown(query, 'SET SESSION innodb_snapshot_isolation = OFF');
   await queryIfKnown(query, 'SET SESSION wsrep_sync_wait = 0, wsrep_retry_autocommit = 0');
@@ -80,7 +80,7 @@ export async function isEnabled(query: Query, variable: string): Promise<boolean
   return value === undefined ? undefined : value === '1' || value === 'ON';
 }
 
-/** Older servers, and those built without Galera, lack some variables. */
+/** Returns undefined for a variable that an older server or a build without Galera lacks. */
 export async function queryIfKnown(query: Query, sql: string): Promise<string | undefined> {
   try {
     return (await query(sql)).value;

@@ -2,13 +2,13 @@ import type { createConnection, ResultSetHeader, RowDataPacket } from 'mysql2/pr
 import { type ErrorKind, type LogIn, TABLE, type Wire } from '../sql/wire.ts';
 
 /**
- * Error numbers after which a statement certainly had no effect (the error references of MariaDB and TiDB).
+ * Error numbers that prove that a statement had no effect (MariaDB and TiDB error references).
  *
- * After every other one a commit may have happened. Among them are 1180 (error during COMMIT), 1047 and 1205
- * (Galera lost its quorum, or waited too long), 1053 and 1927 (shutdown), and TiDB's 1105 ("execution result
- * undetermined") and 9001 to 9005 (PD or TiKV did not answer).
+ * After any other error, a commit may have happened. Examples are 1180 (error during COMMIT), 1047
+ * and 1205 (Galera lost quorum or timed out), 1053 and 1927 (shutdown), and TiDB's 1105 ("execution
+ * result undetermined") and 9001 to 9005 (PD or TiKV did not respond).
  */
-const KINDS: ReadonlyMap<number, ErrorKind> = new Map([
+const ERROR_KINDS: ReadonlyMap<number, ErrorKind> = new Map([
   [1213, 'aborted'], // Deadlock: the server rolled back. For Galera, see `session.ts`.
   [1020, 'aborted'], // The row changed after the snapshot: the server rolled back.
   [1290, 'aborted'], // A read-only server refuses the write.
@@ -29,23 +29,25 @@ const INSERT = `INSERT INTO ${TABLE} (k, v) VALUES (?, ?) ON DUPLICATE KEY UPDAT
 
 let driver: Promise<LogIn> | undefined;
 
-/** MySQL's protocol, which MariaDB and TiDB speak. */
+/** The MySQL wire protocol, which MariaDB and TiDB use. */
 export const MYSQL_WIRE: Wire = {
   passwordVariable: 'MYSQL_PWD',
-  // Binary columns: text would be compared without regard to case.
+  // The columns are binary, because text comparisons would ignore case.
   createTable: `CREATE TABLE IF NOT EXISTS ${TABLE} (k VARBINARY(255) PRIMARY KEY, v LONGBLOB NOT NULL) ENGINE=InnoDB`,
   upsert: `${INSERT} VALUES(v)`,
   append: `${INSERT} CONCAT(v, VALUES(v))`,
   loadDriver: () =>
-    (driver ??= import('mysql2/promise').then((mysql) => logInBy(mysql.createConnection))),
+    (driver ??= import('mysql2/promise').then((mysql) => createLogIn(mysql.createConnection))),
   errorOf(error) {
     const number = error instanceof Error && 'errno' in error ? Number(error.errno) : 0;
-    // Errors of sockets have negative numbers.
-    return number > 0 ? { code: String(number), kind: KINDS.get(number) ?? 'other' } : undefined;
+    // Socket errors have negative numbers.
+    return number > 0
+      ? { code: String(number), kind: ERROR_KINDS.get(number) ?? 'other' }
+      : undefined;
   },
 };
 
-function logInBy(connect: typeof createConnection): LogIn {
+function createLogIn(connect: typeof createConnection): LogIn {
   return async (socket, { hasTls, ...to }) => {
     socket.connect(to.port, to.host);
     // SAFETY: for an IP address mysql2 gives Node no name to verify. Node then takes the socket's `_host`, which it
@@ -55,7 +57,7 @@ function logInBy(connect: typeof createConnection): LogIn {
       ...to,
       ...(hasTls ? { ssl: { rejectUnauthorized: true, verifyIdentity: true } } : {}),
       stream: socket,
-      // The caller has a deadline.
+      // The caller enforces its own deadline.
       connectTimeout: 0,
       rowsAsArray: true,
     });

@@ -1,19 +1,51 @@
+import type { Client } from '../../contracts/client.ts';
 import type {
+  ConnectOptions,
   ConsistencyPromise,
   LaunchableTarget,
+  LaunchRequest,
+  LaunchSpec,
   PromiseContext,
   Target,
 } from '../../contracts/target.ts';
 import { SECOND } from '../../lib/duration.ts';
-import { UserError } from '../../lib/user-error.ts';
-import { requireProgram } from '../install/find.ts';
+import { defineSettings } from '../define-settings.ts';
+import { type FoundProgram, requireProgram } from '../install/find.ts';
 import { debianVersions } from '../install/versions.ts';
-import { connectTo, MODELS } from './client.ts';
-import { natsNode } from './launch.ts';
+import { stepwiseClient } from '../stepwise/client.ts';
+import { compareAndSet, readDirect, readFromLeader, write } from './bucket.ts';
+import { type Ask, Connection } from './connection.ts';
 import { StreamProbe } from './probe.ts';
+import { dequeue, enqueue } from './queues.ts';
 import { BUCKET, QUEUES } from './streams.ts';
 
-/** NATS JetStream: a key-value bucket, and a stream of queues. */
+const MODELS: readonly string[] = ['register', 'cas-register', 'queue'];
+
+/** Creates a client of one server, which routes requests to the stream. */
+function connectTo(url: string, { readMode, model }: ConnectOptions): Client {
+  const connection = new Connection(url);
+  const read = readMode === 'direct' ? readDirect : readFromLeader;
+  return stepwiseClient({
+    target: 'nats',
+    model,
+    models: MODELS,
+    connection,
+    perform(call, endMs) {
+      const send: Ask = (request) => connection.ask(request, endMs);
+      if (call.type === 'read') return read(send, call.key);
+      const { command } = call;
+      if (command.type === 'put') return write(send, command.key, command.value);
+      if (command.type === 'delete') return write(send, command.key, null);
+      if (command.type === 'cas') return compareAndSet(send, command.key, command);
+      if (command.type === 'enqueue') return enqueue(send, command.key, command.element);
+      return command.type === 'dequeue' ? dequeue(send, command.key) : undefined;
+    },
+  });
+}
+
+const unknownFix = (): string => 'remove --set; to enable direct get, pass --read-mode direct';
+
+/** Creates the NATS JetStream target, with a key-value bucket and a stream for queues. */
 export function makeNatsTarget(): Target & LaunchableTarget {
   let streams = new StreamProbe();
   return {
@@ -26,12 +58,12 @@ export function makeNatsTarget(): Target & LaunchableTarget {
     fatalPatterns: [/^panic: /, /^fatal error: /, /\[FTL\]/],
     promises,
     launch(request) {
-      // All commands are made before a cluster starts, and a new cluster has no streams.
+      // A launch means a new cluster, which has no streams yet.
       streams = new StreamProbe();
       return natsNode(request, requireProgram('nats', request.version));
     },
-    resolveSettings: refuseSettings,
-    // Fixed in the server: a follower waits for four to nine seconds.
+    resolveSettings: defineSettings('nats', 'GONG-E440', {}, { unknownFix }).resolve,
+    // The server's election timeout is fixed at four to nine seconds.
     electionTimeoutNsMax: () => 9 * SECOND,
     probe: (url, timeoutNs) => streams.probe(url, timeoutNs),
     connect(url, options) {
@@ -41,28 +73,43 @@ export function makeNatsTarget(): Target & LaunchableTarget {
   };
 }
 
-/** NATS orders all writes through Raft. It serves reads without asking a quorum. */
+/** NATS orders all writes through Raft, but serves reads without contacting a quorum. */
 function promises({ readMode, model }: PromiseContext): ConsistencyPromise {
   if (model === 'queue') {
-    const note = 'the leader asks no quorum before it reports an empty queue';
+    const note = 'the leader reports an empty queue without contacting a quorum';
     const weaknesses = [{ allows: ['stale-read'], note }] as const;
     return { consistency: 'linearizable', models: MODELS, weaknesses };
   }
   const note =
     readMode === 'direct'
-      ? 'any replica answers reads from its own copy, which may be behind'
-      : 'the leader asks no quorum before a read, so it may answer with old data when leaders change';
+      ? 'any replica serves reads from its own copy, which may be stale'
+      : 'the leader serves reads without contacting a quorum, so they may be stale during a leader change';
   return { consistency: 'weaker', models: MODELS, allows: ['stale-read'], note };
 }
 
-function refuseSettings(settings: Readonly<Record<string, string>>): Record<string, string> {
-  const [name] = Object.keys(settings);
-  if (name === undefined) return {};
-  throw new UserError({
-    kind: 'usage',
-    code: 'GONG-E440',
-    what: `${name} is not a setting of nats`,
-    why: 'this target has no settings',
-    fix: 'leave it out; --read-mode direct turns direct get on',
-  });
+/** A loopback address on which no node listens. */
+const UNUSED_ADDRESS = '127.0.0.2';
+
+/** Returns the command of one server with JetStream enabled. */
+function natsNode(request: LaunchRequest, { file, env }: FoundProgram): LaunchSpec {
+  const { node, dataDir, host, clientPort, peers } = request;
+  const args = [
+    '--jetstream',
+    `--server_name=${node}`,
+    `--store_dir=${dataDir}`,
+    `--addr=${host}`,
+    `--port=${clientPort}`,
+    ...(peers.length === 0 ? [] : clusterFlags(request)),
+  ];
+  return { command: file, args, env };
+}
+
+function clusterFlags({ host, peerPort, peers }: LaunchRequest): readonly string[] {
+  return [
+    '--cluster_name=gong',
+    `--cluster=nats://${host}:${peerPort}`,
+    `--routes=${peers.map((peer) => `nats://${peer.host}:${peer.port}`).join(',')}`,
+    // Servers gossip and dial advertised addresses, and a real one would bypass the links.
+    `--cluster_advertise=${UNUSED_ADDRESS}:${peerPort}`,
+  ];
 }

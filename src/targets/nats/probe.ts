@@ -8,35 +8,35 @@ import { BUCKET, configOf, QUEUES, type Stream } from './streams.ts';
 import { Terms } from './terms.ts';
 
 const STREAM_NOT_FOUND = 10_059;
-/** NATS allows no more. */
+/** The maximum number of replicas that NATS allows. */
 const REPLICAS_MAX = 5;
-/** Three heartbeats. */
+/** A replica counts as disconnected after three missed heartbeats. */
 const SILENCE_NS_MAX = 3 * SECOND;
-/** Time for a creation to finish before another probe asks for it. */
+/** The time allowed for a stream creation before another probe retries it. */
 const CREATION_PAUSE_MS = 1_000;
 
-/** Creates the streams of one cluster, and tells who leads the one that clients use. */
+/** Creates a cluster's streams, and reports the leader of the stream that clients use. */
 export class StreamProbe {
-  /** Each stream has a leader of its own. */
+  /** The stream whose leader is reported. Each stream has its own leader. */
   watched: Stream = BUCKET;
   readonly #terms = new Terms();
   readonly #urls = new Set<string>();
-  /** Streams that were seen with a leader. One that vanishes later is not created again: that would hide the loss. */
+  /** Streams that have had a leader. Recreating a lost stream would hide the loss. */
   readonly #seen = new Set<Stream>();
   readonly #createdAtMs = new Map<Stream, number>();
   #creationError: NonNullable<Reply['error']> | undefined;
 
-  /** A server serves when the stream's leader answers through it. */
+  /** A server counts as serving when the stream's leader responds through it. */
   async probe(url: string, timeoutNs: number): Promise<NodeStatus | ProbeFailure> {
     this.#urls.add(url);
     const endMs = performance.now() + timeoutNs / MILLISECOND;
     await using connection = new Connection(url);
-    const ask: Ask = (request) => connection.ask(request, endMs);
+    const send: Ask = (request) => connection.ask(request, endMs);
     try {
       for (const stream of [BUCKET, QUEUES]) {
-        if (!this.#seen.has(stream)) await this.#prepare(ask, stream);
+        if (!this.#seen.has(stream)) await this.#prepare(send, stream);
       }
-      const reply = await askApi(ask, infoOf(this.watched));
+      const reply = await askApi(send, streamInfoRequest(this.watched));
       requireLeader(this.watched, reply);
       const { server } = connection;
       return server === undefined
@@ -48,17 +48,17 @@ export class StreamProbe {
     }
   }
 
-  async #prepare(ask: Ask, stream: Stream): Promise<void> {
-    let reply = await askApi(ask, infoOf(stream));
+  async #prepare(send: Ask, stream: Stream): Promise<void> {
+    let reply = await askApi(send, streamInfoRequest(stream));
     const waitedMs = performance.now() - (this.#createdAtMs.get(stream) ?? -Infinity);
     if (reply.error?.err_code === STREAM_NOT_FOUND && waitedMs > CREATION_PAUSE_MS) {
       this.#createdAtMs.set(stream, performance.now());
       const body = configOf(stream, Math.min(this.#urls.size, REPLICAS_MAX));
       const subject = `$JS.API.STREAM.CREATE.${stream.name}`;
-      reply = await askApi(ask, { subject, body, isChange: false });
+      reply = await askApi(send, { subject, body, isChange: false });
       this.#creationError = reply.error;
     } else if (reply.error?.err_code === STREAM_NOT_FOUND) {
-      // The error of the last creation says why the stream is missing.
+      // The last creation error explains why the stream is missing.
       reply = { error: this.#creationError ?? reply.error };
     }
     requireLeader(stream, reply);
@@ -72,20 +72,21 @@ export class StreamProbe {
     const leader = cluster?.leader ?? server;
     const silenceNs = cluster?.replicas?.find(({ name }) => name === server)?.active;
     if (silenceNs !== undefined && (silenceNs === 0 || silenceNs > SILENCE_NS_MAX)) {
-      return { failure: `the stream's leader ${leader} does not hear from this replica` };
+      return { failure: `the stream's leader ${leader} has lost contact with this replica` };
     }
     const role = leader === server ? 'leader' : 'follower';
     return { id: server, role, leader, version, term: this.#terms.of({ server, leader }) };
   }
 }
 
-function infoOf({ name }: Stream): Request {
+function streamInfoRequest({ name }: Stream): Request {
   return { subject: `$JS.API.STREAM.INFO.${name}`, isChange: false };
 }
 
 function requireLeader(stream: Stream, reply: Reply): void {
-  if (reply.error !== undefined || reply.state === undefined) throw errorOf(infoOf(stream), reply);
-  // A server without a cluster names no leader.
+  if (reply.error !== undefined || reply.state === undefined)
+    throw errorOf(streamInfoRequest(stream), reply);
+  // A standalone server reports no leader.
   if (reply.cluster !== undefined && reply.cluster.leader === undefined) {
     throw new StepError('fail', `the stream ${stream.name} has no leader`);
   }

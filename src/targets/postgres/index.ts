@@ -15,40 +15,40 @@ import { COCKROACH_LEVELS, requireLevel, setLevel, YUGABYTE_LEVELS } from './iso
 import { containerNode, localNode } from './launch.ts';
 import { isYugabyteOutcomeUnknown, POSTGRES_WIRE } from './wire.ts';
 
-/** What all systems on PostgreSQL's protocol share. */
+/** The defaults shared by all systems that use PostgreSQL's protocol. */
 export const COMMON: Pick<SqlSystem, 'wire' | 'levels' | 'documented' | 'prepare' | 'readVersion'> =
   {
     wire: POSTGRES_WIRE,
     levels: ['read-committed', 'repeatable-read', 'serializable'],
-    documented: ({ isolation }) => ({ isolation: meaningOf(isolation) }),
+    documented: ({ isolation }) => ({ isolation: toIsolationLevel(isolation) }),
     prepare: (query, { isolation }) => setLevel(query, isolation),
     // The packager's name follows the version: `15.18 (Debian 15.18-0+deb12u1)`.
     readVersion: async (query) => (await query('SHOW server_version')).value?.split(' ')[0],
   };
 
-/** A primary shows commits in the order in which they leave its process array, a standby in the order of the log. */
+/** A primary exposes commits in the order they leave its process array; a standby, in WAL order. */
 const COMMIT_ORDER: Weakness = {
   allows: ['long-fork'],
-  note: 'a standby may show concurrent commits in another order than the primary',
+  note: 'a standby may expose concurrent commits in a different order than the primary',
 };
 
 export const FATAL_PATTERNS: readonly RegExp[] = [/\bPANIC: /, /^TRAP: /];
 
-/** PostgreSQL: one primary, which is never replaced. Every further node is a hot standby. */
+/** Creates the PostgreSQL target: one primary without failover, plus hot standbys. */
 export function makePostgresTarget(): Target {
   return sqlTarget({
     ...COMMON,
     name: 'postgres',
     portDefault: 5432,
     choices: { replication: ['async', 'sync', 'apply'] },
-    documented(tunables, deployment) {
+    documented(config, deployment) {
       const weaknesses = durabilityWeaknesses(deployment.servers);
       return deployment.nodes === 1
-        ? { ...COMMON.documented(tunables, deployment), weaknesses }
-        : { ...withStandbys(tunables), weaknesses: [COMMIT_ORDER, ...weaknesses] };
+        ? { ...COMMON.documented(config, deployment), weaknesses }
+        : { ...guaranteeWithStandbys(config), weaknesses: [COMMIT_ORDER, ...weaknesses] };
     },
     prepare: async (query, { isolation }) =>
-      setLevel(query, (await isStandby(query)) ? onStandby(isolation) : isolation),
+      setLevel(query, (await isStandby(query)) ? levelOnStandby(isolation) : isolation),
     readSettings: readDurability,
     answersAlone: ({ replication }) => replication === 'async',
     isStandby,
@@ -58,7 +58,7 @@ export function makePostgresTarget(): Target {
   });
 }
 
-/** CockroachDB documents linearizable keys and serializable transactions, but not strict ones. */
+/** CockroachDB documents linearizable keys and serializability, but not strict serializability. */
 export function makeCockroachTarget(): Target {
   return sqlTarget({
     ...COMMON,
@@ -76,7 +76,7 @@ export function makeCockroachTarget(): Target {
   });
 }
 
-/** YugabyteDB, through YSQL. */
+/** Creates the YugabyteDB target, which uses the YSQL interface. */
 export function makeYugabyteTarget(): Target {
   return sqlTarget({
     ...COMMON,
@@ -94,24 +94,24 @@ export function makeYugabyteTarget(): Target {
 }
 
 /** Repeatable read is snapshot isolation (PostgreSQL's manual, §13.2.2), also in CockroachDB and YugabyteDB. */
-function meaningOf(level: SqlLevel): IsolationLevel {
+function toIsolationLevel(level: SqlLevel): IsolationLevel {
   return level === 'repeatable-read' ? 'snapshot-isolation' : level;
 }
 
 /** A hot standby refuses serializable transactions (PostgreSQL's manual, "Hot Standby", "Caveats"). */
-function onStandby(level: SqlLevel): SqlLevel {
+function levelOnStandby(level: SqlLevel): SqlLevel {
   return level === 'serializable' ? 'repeatable-read' : level;
 }
 
-function withStandbys(tunables: Tunables): Documented {
+function guaranteeWithStandbys(config: Tunables): Documented {
   return {
-    isolation: meaningOf(onStandby(tunables.isolation)),
+    isolation: toIsolationLevel(levelOnStandby(config.isolation)),
     weaker: {
       allows: ['stale-read'],
       note:
-        tunables['replication'] === 'apply'
-          ? 'a standby shows a write before the primary and other standbys do'
-          : 'a standby answers reads from what it has replayed',
+        config['replication'] === 'apply'
+          ? 'a standby may expose a write before the primary and other standbys do'
+          : 'a standby serves reads from the WAL that it has replayed so far',
     },
   };
 }
@@ -126,7 +126,7 @@ export async function readDurability(query: Query): Promise<ServerSettings> {
   return settings;
 }
 
-/** PostgreSQL's manual, "Non-Durable Settings". */
+/** Returns the weaknesses listed in PostgreSQL's manual under "Non-Durable Settings". */
 export function durabilityWeaknesses(servers: ServerSettings): readonly Weakness[] {
   return DURABILITY_SETTINGS.filter((name) => isOnAnyServer(servers, name, 'off')).map((name) => ({
     allows: AFTER_LOST_COMMITS,

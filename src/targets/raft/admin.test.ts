@@ -7,23 +7,23 @@ import { SECOND } from '../../lib/duration.ts';
 import { makeRaftTarget } from './index.ts';
 import { raftAdmin } from './admin.ts';
 
-/** Of whatever ends before: generous, a busy machine is no bug. */
-const IN_TIME = 60 * SECOND;
+/** A generous timeout for requests that are expected to finish. */
+const GENEROUS_TIMEOUT_NS = 60 * SECOND;
 
-interface Asked {
+interface RecordedRequest {
   readonly method: string | undefined;
   readonly url: string | undefined;
   readonly body: string;
 }
 
-/** A server that gives every request this answer; undefined: none at all. */
-async function answering(status: number, answer: unknown) {
-  const asked: Asked[] = [];
+/** Starts a server with a fixed response. With `undefined`, it drops the connection. */
+async function startFakeNode(status: number, result: unknown) {
+  const requests: RecordedRequest[] = [];
   const server = createServer((request, response) => {
     void text(request).then((body): void => {
-      asked.push({ method: request.method, url: request.url, body });
-      if (answer === undefined) return void request.socket.destroy();
-      response.writeHead(status).end(typeof answer === 'string' ? answer : JSON.stringify(answer));
+      requests.push({ method: request.method, url: request.url, body });
+      if (result === undefined) return void request.socket.destroy();
+      response.writeHead(status).end(typeof result === 'string' ? result : JSON.stringify(result));
     });
   });
   server.listen(0, '127.0.0.1');
@@ -34,53 +34,60 @@ async function answering(status: number, answer: unknown) {
   });
   const address = server.address();
   const port = typeof address === 'object' ? address?.port : 0;
-  return { url: `http://127.0.0.1:${port}`, asked };
+  return { url: `http://127.0.0.1:${port}`, requests };
 }
 
 const names = (...all: readonly string[]) => all.map(nodeId);
 
-test('who the members are is what /cluster/members says', async () => {
-  const said = { voters: ['n1', 'n6'], outgoing: ['n1', 'n2'], learners: ['n7'] };
-  const { url, asked } = await answering(200, { ...said, term: 4, servedBy: 'n1' });
-  expect(await raftAdmin.members(url, IN_TIME)).toEqual({ ...said, isCommitted: true });
-  expect(asked).toEqual([{ method: 'GET', url: '/cluster/members', body: '' }]);
+test('the Raft admin client reads the members from /cluster/members', async () => {
+  const members = { voters: ['n1', 'n6'], outgoing: ['n1', 'n2'], learners: ['n7'] };
+  const { url, requests } = await startFakeNode(200, { ...members, term: 4, servedBy: 'n1' });
+  expect(await raftAdmin.members(url, GENEROUS_TIMEOUT_NS)).toEqual({
+    ...members,
+    isCommitted: true,
+  });
+  expect(requests).toEqual([{ method: 'GET', url: '/cluster/members', body: '' }]);
 });
 
-test('what another leader may not know of yet is told as such', async () => {
-  const { url } = await answering(200, {
+test('an uncommitted membership is reported as not committed', async () => {
+  const { url } = await startFakeNode(200, {
     voters: ['n1'],
     outgoing: [],
     learners: [],
     committed: false,
   });
-  expect(await raftAdmin.members(url, IN_TIME)).toMatchObject({ isCommitted: false });
+  expect(await raftAdmin.members(url, GENEROUS_TIMEOUT_NS)).toMatchObject({ isCommitted: false });
 });
 
 test.each([
-  ['an answer that is no JSON', 200, '<html>'],
-  ['no list of names', 200, { voters: 'n1', outgoing: [], learners: [] }],
-  ['a name that is none', 200, { voters: [1], outgoing: [], learners: [] }],
-  ['an error', 503, { voters: [], outgoing: [], learners: [] }],
-  ['no answer', 200, undefined],
-])('%s tells nothing of the members', async (_, status, answer) => {
-  const { url } = await answering(status, answer);
-  expect(await raftAdmin.members(url, IN_TIME)).toBeUndefined();
+  ['a response that is not JSON', 200, '<html>'],
+  ['a voters field that is not a list', 200, { voters: 'n1', outgoing: [], learners: [] }],
+  ['a voter name that is not a string', 200, { voters: [1], outgoing: [], learners: [] }],
+  ['an error status', 503, { voters: [], outgoing: [], learners: [] }],
+  ['a dropped connection', 200, undefined],
+])('the member list is undefined after %s', async (_, status, result) => {
+  const { url } = await startFakeNode(status, result);
+  expect(await raftAdmin.members(url, GENEROUS_TIMEOUT_NS)).toBeUndefined();
 });
 
-test('other members and another leader are asked for by their names', async () => {
-  const { url, asked } = await answering(200, {});
-  expect(await raftAdmin.changeMembers(url, names('n1', 'n6'), IN_TIME)).toEqual({ type: 'done' });
-  expect(await raftAdmin.transferLeadership(url, nodeId('n3'), IN_TIME)).toEqual({ type: 'done' });
-  expect(asked).toEqual([
+test('membership changes and leadership transfers identify nodes by name', async () => {
+  const { url, requests } = await startFakeNode(200, {});
+  expect(await raftAdmin.changeMembers(url, names('n1', 'n6'), GENEROUS_TIMEOUT_NS)).toEqual({
+    type: 'done',
+  });
+  expect(await raftAdmin.transferLeadership(url, nodeId('n3'), GENEROUS_TIMEOUT_NS)).toEqual({
+    type: 'done',
+  });
+  expect(requests).toEqual([
     { method: 'POST', url: '/cluster/members', body: '{"voters":["n1","n6"]}' },
     { method: 'POST', url: '/cluster/transfer', body: '{"to":"n3"}' },
   ]);
 });
 
-test('only what the node says is definite did certainly not happen', async () => {
-  const outcome = async (status: number, answer: unknown) => {
-    const { url } = await answering(status, answer);
-    return raftAdmin.changeMembers(url, names('n1'), IN_TIME);
+test('an admin error counts as refused only if the node marks it as definite', async () => {
+  const outcome = async (status: number, result: unknown) => {
+    const { url } = await startFakeNode(status, result);
+    return raftAdmin.changeMembers(url, names('n1'), GENEROUS_TIMEOUT_NS);
   };
   const error = 'another change is under way';
   expect(await outcome(503, { error, definite: true })).toEqual({
@@ -92,12 +99,16 @@ test('only what the node says is definite did certainly not happen', async () =>
   expect(await outcome(200, undefined)).toMatchObject({ type: 'unknown' });
 });
 
-test('where nobody listens nothing was asked for', async () => {
-  const outcome = await raftAdmin.transferLeadership('http://127.0.0.1:9', nodeId('n1'), IN_TIME);
+test('an admin request to a closed port counts as refused', async () => {
+  const outcome = await raftAdmin.transferLeadership(
+    'http://127.0.0.1:9',
+    nodeId('n1'),
+    GENEROUS_TIMEOUT_NS,
+  );
   expect(outcome).toMatchObject({ type: 'refused' });
 });
 
-test('a member is told who begins with it, and a spare node that it is to join', () => {
+test('an initial member is launched with --initial, and a spare node with --join', () => {
   const all = names('n1', 'n2', 'n3');
   const args = (node: string, initial: readonly string[]) =>
     makeRaftTarget().launch({

@@ -1,9 +1,8 @@
 import { setTimeout } from 'node:timers/promises';
-import type { Client, Completion, Invocation, Served } from '../../contracts/client.ts';
+import type { Client, Completion, Invocation } from '../../contracts/client.ts';
 import type { Clock } from '../../contracts/clock.ts';
 import type { ConnectOptions } from '../../contracts/target.ts';
-import { UserError } from '../../lib/user-error.ts';
-import { type Call, callOf, type Told } from '../../raft/client/calls.ts';
+import { type Call, callOf, MODELS_KNOWN, type Told } from '../../raft/client/calls.ts';
 import {
   type Attempt,
   type Attempted,
@@ -11,6 +10,8 @@ import {
   SessionClient,
 } from '../../raft/client/session-client.ts';
 import { Connection, type Exchange } from '../http/connection.ts';
+import { parseJsonObject, parseServed } from '../responses.ts';
+import { unsupportedOperationError } from '../unsupported-operation.ts';
 import { httpOf } from './requests.ts';
 
 const CLOCK: Clock = {
@@ -18,19 +19,19 @@ const CLOCK: Clock = {
   sleep: (ns) => setTimeout(ns / 1e6),
 };
 
-/** A client of one node of the reference store. */
+/** Creates a client of one node of the reference store. */
 export function connectTo(url: string, { readMode, model, inSessions }: ConnectOptions): Client {
   const connection = new Connection(url);
   const attempt: Attempt = async (call, stamp, deadlineNs) =>
-    attemptedOf(call, await connection.exchange(httpOf(call, { readMode, stamp }), deadlineNs));
+    toAttempted(call, await connection.exchange(httpOf(call, { readMode, stamp }), deadlineNs));
   const close = (): Promise<void> => connection[Symbol.asyncDispose]();
   if (inSessions) {
-    const call = (invocation: Invocation): Call => knownCall(model, invocation);
+    const call = (invocation: Invocation): Call => requireCall(model, invocation);
     return new SessionClient({ model, callOf: call, attempt, clock: CLOCK, close });
   }
   return {
     async invoke(invocation, deadlineNs): Promise<Completion> {
-      const ended = await attempt(knownCall(model, invocation), undefined, deadlineNs);
+      const ended = await attempt(requireCall(model, invocation), undefined, deadlineNs);
       return completionAs(model, invocation, ended);
     },
     [Symbol.asyncDispose]: close,
@@ -38,60 +39,48 @@ export function connectTo(url: string, { readMode, model, inSessions }: ConnectO
 }
 
 /** @throws UserError (`usage`, GONG-E054) */
-function knownCall(model: string, invocation: Invocation): Call {
+function requireCall(model: string, invocation: Invocation): Call {
   const call = callOf(model, invocation);
   if (call !== undefined) return call;
-  throw new UserError({
-    kind: 'usage',
+  throw unsupportedOperationError(invocation, model, {
+    target: 'raft',
     code: 'GONG-E054',
-    what: `the raft target cannot ${invocation.f} ${JSON.stringify(invocation.value)} as a ${model}`,
-    why: 'the model has no such operation, or the value does not fit it',
-    fix: 'choose a workload of other operations',
+    models: MODELS_KNOWN,
   });
 }
 
-function attemptedOf(call: Call, result: Exchange): Attempted {
+function toAttempted(call: Call, result: Exchange): Attempted {
   if (result.type === 'never-sent') return { type: 'refused', error: result.error };
   if (result.type === 'maybe-sent') return { type: 'unknown', error: result.error };
-  const answer = objectOf(result.body);
-  if (answer === undefined) {
-    return { type: 'unknown', error: `status ${result.status} with a body that is no JSON object` };
+  const response = parseJsonObject(result.body);
+  if (response === undefined) {
+    return {
+      type: 'unknown',
+      error: `status ${result.status} with a body that is not a JSON object`,
+    };
   }
   if (result.status !== 200) {
-    const error = `${result.status} ${JSON.stringify(answer['error'] ?? null)}`;
-    if (answer['definite'] !== true) return { type: 'unknown', error };
-    const reason = REASONS.get(result.status);
+    const error = `${result.status} ${JSON.stringify(response['error'] ?? null)}`;
+    if (response['definite'] !== true) return { type: 'unknown', error };
+    const reason = REJECTION_REASONS.get(result.status);
     return { type: 'refused', error, ...(reason === undefined ? {} : { reason }) };
   }
-  return doneOf(call, answer);
+  return parseSuccess(call, response);
 }
 
-/** Where the state itself refused, the status says why. */
-const REASONS: ReadonlyMap<number, 'conflict' | 'session'> = new Map([
+/** The HTTP statuses with which the state machine itself rejects a command. */
+const REJECTION_REASONS: ReadonlyMap<number, 'conflict' | 'session'> = new Map([
   [409, 'conflict'],
   [410, 'session'],
 ]);
 
-function doneOf(call: Call, answer: Readonly<Record<string, unknown>>): Attempted {
-  const { applied, value } = answer;
+function parseSuccess(call: Call, response: Readonly<Record<string, unknown>>): Attempted {
+  const { applied, value } = response;
   if (call.type === 'command' && typeof applied !== 'boolean') {
-    return { type: 'unknown', error: 'the answer does not say whether it was applied' };
+    return { type: 'unknown', error: 'the response has no "applied" field' };
   }
-  if (value === undefined) return { type: 'unknown', error: 'the answer has no value' };
-  const served: Served = {
-    ...(typeof answer['servedBy'] === 'string' ? { servedBy: answer['servedBy'] } : {}),
-    ...(typeof answer['term'] === 'number' ? { term: answer['term'] } : {}),
-    ...(typeof answer['appliedIndex'] === 'number' ? { appliedIndex: answer['appliedIndex'] } : {}),
-  };
-  // It comes from JSON: whatever it is, the checker says what it makes of it.
+  if (value === undefined) return { type: 'unknown', error: 'the response has no "value" field' };
+  const served = parseServed(response);
+  // Any JSON value is passed on, because the checker validates it.
   return { type: 'ok', value: value as Told['value'], applied: applied !== false, served };
-}
-
-function objectOf(text: string): Readonly<Record<string, unknown>> | undefined {
-  try {
-    const body: unknown = JSON.parse(text);
-    return typeof body === 'object' && body !== null ? { ...body } : undefined;
-  } catch {
-    return undefined;
-  }
 }

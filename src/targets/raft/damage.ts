@@ -4,8 +4,8 @@ import { assertNever } from '../../lib/assert.ts';
 import { positionOf } from '../../raft/driver/snapshot-format.ts';
 import { batchAt, firstBatchOf } from '../../raft/driver/wal-segments.ts';
 
-/** The first two batches of a segment stand in so many bytes, unless they are very large. */
-const LOOKED_AT_BYTES = 64 * 1024;
+/** This many bytes contain a segment's first two batches, unless they are very large. */
+const SEGMENT_PREFIX_BYTES = 64 * 1024;
 
 interface Segment {
   readonly path: string;
@@ -13,12 +13,11 @@ interface Segment {
 }
 
 /**
- * What to damage so that a node has to notice: a batch of the log that a later one follows, a segment that a
- * later one follows, the newest snapshot. A segment that a snapshot has just made superfluous, and that the
- * node was about to remove, it can do without.
+ * Chooses damage that the node must detect: a WAL batch or segment that is not the last one, or the
+ * newest snapshot. The node can only ignore a segment that a snapshot has just superseded.
  *
- * SAFETY: each batch is written when the one before it is synced. So the batch that is damaged was
- * acknowledged, and its node must not take it for the end of the log, which a crash may tear.
+ * SAFETY: a batch is written only after the previous one is synced. So the damaged batch was
+ * acknowledged, and the node must not mistake it for a torn tail of the log.
  */
 export async function chooseDamage(
   kind: DamageKind,
@@ -27,21 +26,21 @@ export async function chooseDamage(
   const all = await files.list();
   switch (kind) {
     case 'bit-flip':
-      return flippedBatch(segmentsIn(all), files);
+      return chooseBatchByte(listSegments(all), files);
     case 'missing-file': {
-      // A node without any log would be a new one, and nobody could tell.
-      const [, before] = segmentsIn(all);
+      // Spare the newest segment, because a node without any log looks like a new node.
+      const [, before] = listSegments(all);
       return before === undefined ? undefined : { path: before.path, isMissing: true };
     }
     case 'snapshot':
-      return flippedSnapshot(all);
+      return chooseSnapshotByte(all);
     default:
       return assertNever(kind);
   }
 }
 
-/** The newest first. */
-function segmentsIn(files: readonly DataFile[]): readonly Segment[] {
+/** Returns the WAL segments, newest first. */
+function listSegments(files: readonly DataFile[]): readonly Segment[] {
   return files
     .flatMap(({ path }) => {
       const first = firstBatchOf(path);
@@ -50,12 +49,12 @@ function segmentsIn(files: readonly DataFile[]): readonly Segment[] {
     .toSorted((a, b) => b.first - a.first);
 }
 
-async function flippedBatch(
+async function chooseBatchByte(
   segments: readonly Segment[],
   files: StoredFiles,
 ): Promise<Damage | undefined> {
   for (const { path, first } of segments) {
-    const bytes = await files.read(path, 0, LOOKED_AT_BYTES);
+    const bytes = await files.read(path, 0, SEGMENT_PREFIX_BYTES);
     const batch = batchAt(bytes, 0);
     const next = batch === undefined ? undefined : batchAt(bytes, batch.end);
     if (batch?.number === first && next?.number === first + 1) {
@@ -65,7 +64,7 @@ async function flippedBatch(
   return undefined;
 }
 
-function flippedSnapshot(files: readonly DataFile[]): Damage | undefined {
+function chooseSnapshotByte(files: readonly DataFile[]): Damage | undefined {
   const [newest] = files
     .flatMap(({ path, bytes }) => {
       const index = positionOf(path)?.index;

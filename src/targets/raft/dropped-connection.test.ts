@@ -5,8 +5,8 @@ import { answerText, type RudeServer, startRudeServer } from '../testing/rude-se
 import { connectTo } from './client.ts';
 
 const SECOND = 1_000_000_000;
-/** Of whatever ends before: generous, a busy machine is no bug. */
-const IN_TIME = 60 * SECOND;
+/** A generous timeout for requests that are expected to finish. */
+const GENEROUS_TIMEOUT_NS = 60 * SECOND;
 const AS_REGISTER = { model: 'cas-register', inSessions: false };
 const WRITE: Invocation = { f: 'write', key: 'k', value: 5 };
 const READ: Invocation = { f: 'read', key: 'k', value: null };
@@ -23,7 +23,7 @@ function onRequest(act: (socket: net.Socket) => void): (socket: net.Socket) => v
   return (socket) => void socket.on('data', () => act(socket));
 }
 
-async function write(url: string, ns = IN_TIME): Promise<Completion> {
+async function write(url: string, ns = GENEROUS_TIMEOUT_NS): Promise<Completion> {
   await using client = connectTo(url, { ...AS_REGISTER, readMode: 'linearizable' });
   return await client.invoke(WRITE, ns);
 }
@@ -36,33 +36,33 @@ describe.each([
   ['closed', drop],
   ['reset', reset],
   ['ended', end],
-])('the connection is %s', (_, cut) => {
-  test('before the request is read: maybe, or certainly not when not a byte arrived', async () => {
+])('a Raft client whose connection is %s', (_, cut) => {
+  test('a disconnect before the request is read is info, or fail only if no byte arrived', async () => {
     const server = await serve(cut);
     const { type } = await write(server.url);
     expect(type).not.toBe('ok');
-    // A request that left this process may have arrived; certainty needs that none did.
-    const isHonest = type === 'info' || server.seen.length === 0;
-    expect(isHonest).toBe(true);
+    // `fail` is allowed only if the server received nothing.
+    const isSound = type === 'info' || server.seen.length === 0;
+    expect(isSound).toBe(true);
     expect(server.accepted()).toBe(1);
   });
 
   test.each([
-    ['when the request was read', ''],
+    ['after the request was read', ''],
     ['in the status line', 'HTTP/1.1 20'],
     ['in the headers', 'HTTP/1.1 200 OK\r\ncontent-le'],
     ['after the headers', HEAD],
     ['in the body', `${HEAD}{"value"`],
     ['in a chunk of the body', 'HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n1c\r\n{"va'],
     [
-      'between chunks that together look like an answer',
+      'between chunks that already form a valid body',
       `HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n1c\r\n${OK}\r\n`,
     ],
-  ])('%s: maybe, asked once', async (__, said) => {
+  ])('a disconnect %s completes as info, without a retry', async (__, partialResponse) => {
     const server = await serve(
       onRequest((socket) => {
-        if (said === '') cut(socket);
-        else socket.write(said, () => cut(socket));
+        if (partialResponse === '') cut(socket);
+        else socket.write(partialResponse, () => cut(socket));
       }),
     );
     expect(await write(server.url)).toMatchObject({ type: 'info' });
@@ -70,28 +70,29 @@ describe.each([
     expect(server.accepted()).toBe(1);
   });
 
-  test('while it is idle: a new one is taken, and nothing is sent twice', async () => {
+  test('a disconnect while idle leads to a new connection, and no request is sent twice', async () => {
     const sockets: net.Socket[] = [];
     const server = await serve((socket) => {
       sockets.push(socket);
       socket.on('data', () => socket.write(answerText(200, OK)));
     });
     await using client = connectTo(server.url, { ...AS_REGISTER, readMode: 'linearizable' });
-    expect(await client.invoke(WRITE, IN_TIME)).toMatchObject({ type: 'ok' });
+    expect(await client.invoke(WRITE, GENEROUS_TIMEOUT_NS)).toMatchObject({ type: 'ok' });
     for (const socket of sockets) cut(socket);
     await server.idle();
-    // The client may not have heard of it yet: the next request may meet the old connection's end.
-    const types = [await client.invoke(WRITE, IN_TIME), await client.invoke(WRITE, IN_TIME)].map(
-      ({ type }) => type,
-    );
+    // The client may not have noticed yet, so the next request may use the old connection.
+    const types = [
+      await client.invoke(WRITE, GENEROUS_TIMEOUT_NS),
+      await client.invoke(WRITE, GENEROUS_TIMEOUT_NS),
+    ].map(({ type }) => type);
     expect(types[1]).toBe('ok');
-    const isArrivalTold = server.seen.length === 2 + (types[0] === 'ok' ? 1 : 0);
-    expect(isArrivalTold).toBe(true);
+    const isCountConsistent = server.seen.length === 2 + (types[0] === 'ok' ? 1 : 0);
+    expect(isCountConsistent).toBe(true);
     expect(server.accepted()).toBe(2);
   });
 });
 
-test('an answer that was complete before the connection went counts', async () => {
+test('a response that is complete before the disconnect counts as ok', async () => {
   for (const cut of [drop, end]) {
     const server = await serve(
       onRequest((socket) => socket.write(answerText(200, OK), () => cut(socket))),
@@ -103,44 +104,44 @@ test('an answer that was complete before the connection went counts', async () =
   );
   await using client = connectTo(closing.url, { ...AS_REGISTER, readMode: 'linearizable' });
   for (let i = 0; i < 3; i++) {
-    expect(await client.invoke(WRITE, IN_TIME)).toMatchObject({ type: 'ok' });
+    expect(await client.invoke(WRITE, GENEROUS_TIMEOUT_NS)).toMatchObject({ type: 'ok' });
   }
   expect(closing.accepted()).toBe(3);
 });
 
-test('a second answer to one request belongs to nobody', async () => {
-  let asked = 0;
+test('a second response to one request is discarded', async () => {
+  let requestCount = 0;
   const server = await serve(
     onRequest((socket) => {
-      const fresh = `{"value":"${++asked}"}`;
+      const fresh = `{"value":"${++requestCount}"}`;
       socket.write(answerText(200, fresh) + answerText(200, '{"value":"99"}'));
     }),
   );
   await using client = connectTo(server.url, { ...AS_REGISTER, readMode: 'linearizable' });
   const values: unknown[] = [];
   for (let i = 0; i < 4; i++) {
-    const completion = await client.invoke(READ, IN_TIME);
+    const completion = await client.invoke(READ, GENEROUS_TIMEOUT_NS);
     values.push(completion.type === 'ok' ? completion.value : completion.type);
   }
   expect(values).not.toContain(99);
   expect(values[0]).toBe(1);
 });
 
-test('nor does one whose end comes when the next request is made', async () => {
+test('a surplus response that finishes during the next request is not taken as its response', async () => {
   const surplus = answerText(200, '{"value":"99"}');
-  let asked = 0;
+  let requestCount = 0;
   const server = await serve(
     onRequest((socket) => {
       const [begin, end] = [surplus.slice(0, 14), surplus.slice(14)];
-      socket.write(++asked === 1 ? `${answerText(200, '{"value":"1"}')}${begin}` : end);
+      socket.write(++requestCount === 1 ? `${answerText(200, '{"value":"1"}')}${begin}` : end);
     }),
   );
   await using client = connectTo(server.url, { ...AS_REGISTER, readMode: 'linearizable' });
-  expect(await client.invoke(READ, IN_TIME)).toMatchObject({ type: 'ok', value: 1 });
-  expect(await client.invoke(READ, IN_TIME)).toMatchObject({ type: 'info' });
+  expect(await client.invoke(READ, GENEROUS_TIMEOUT_NS)).toMatchObject({ type: 'ok', value: 1 });
+  expect(await client.invoke(READ, GENEROUS_TIMEOUT_NS)).toMatchObject({ type: 'info' });
 });
 
-test('an answer that comes after the deadline never meets the next operation', async () => {
+test('a response that arrives after the deadline is not used for the next operation', async () => {
   const held: net.Socket[] = [];
   const server = await serve(
     onRequest((socket) => {
@@ -153,10 +154,10 @@ test('an answer that comes after the deadline never meets the next operation', a
   );
   await using client = connectTo(server.url, { ...AS_REGISTER, readMode: 'linearizable' });
   expect(await client.invoke(READ, SECOND)).toMatchObject({ type: 'info' });
-  expect(await client.invoke(READ, IN_TIME)).toMatchObject({ type: 'ok', value: 5 });
+  expect(await client.invoke(READ, GENEROUS_TIMEOUT_NS)).toMatchObject({ type: 'ok', value: 5 });
 });
 
-test('no status makes a client ask twice: not a redirect, not 421, not 503', async () => {
+test('the client does not retry after any status, including redirects, 421 and 503', async () => {
   for (const status of [301, 307, 308, 408, 421, 425, 429, 503]) {
     const server = await serve(
       onRequest((socket) =>

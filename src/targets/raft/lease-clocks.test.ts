@@ -10,19 +10,19 @@ import { defined } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { makeRaftTarget } from './index.ts';
 
-// Generous: a busy machine is no bug.
+// The timeout allows for a busy machine.
 vi.setConfig({ testTimeout: 120_000 });
 
-const PATIENCE = { timeout: 30_000, interval: 50 };
+const WAIT_OPTIONS = { timeout: 30_000, interval: 50 };
 const target = makeRaftTarget();
 
 test.runIf(hasEngine)(
-  'a leader that is cut off does not believe in its lease for longer because its wall clock went back',
+  "a backward wall-clock jump does not extend a partitioned leader's lease",
   async () => {
     const logDir = mkdtempSync(join(tmpdir(), 'gong-lease-'));
     onTestFinished(() => rmSync(logDir, { recursive: true, force: true }));
     await using cluster = await launchDockerCluster({
-      container: defined(target.container, 'it runs in containers'),
+      container: defined(target.container, 'the target has a container image'),
       nodes: 3,
       logDir,
       settings: {},
@@ -30,13 +30,16 @@ test.runIf(hasEngine)(
       uses: new Set(['links', 'clocks']),
     });
 
-    const leaderOf = async (nodes: readonly NodeId[]): Promise<NodeId> => {
+    const waitForLeader = async (nodes: readonly NodeId[]): Promise<NodeId> => {
       return vi.waitFor(async () => {
         const all = await Promise.all(nodes.map((node) => target.probe(cluster.url(node), SECOND)));
-        return defined(nodes[all.findIndex((one) => one?.role === 'leader')], 'one leads');
-      }, PATIENCE);
+        return defined(
+          nodes[all.findIndex((one) => one?.role === 'leader')],
+          'a node is the leader',
+        );
+      }, WAIT_OPTIONS);
     };
-    const ask = async (
+    const invoke = async (
       node: NodeId,
       invocation: Omit<Invocation, 'key'>,
       readMode = 'lease',
@@ -47,34 +50,36 @@ test.runIf(hasEngine)(
     };
     const write = (node: NodeId, value: number): Promise<void> =>
       vi.waitFor(
-        async () => expect(await ask(node, { f: 'write', value })).toMatchObject({ type: 'ok' }),
-        PATIENCE,
+        async () => expect(await invoke(node, { f: 'write', value })).toMatchObject({ type: 'ok' }),
+        WAIT_OPTIONS,
       );
     const read = { f: 'read', value: null };
 
     const old = await vi.waitFor(async () => {
-      const leader = await leaderOf(cluster.nodes);
+      const leader = await waitForLeader(cluster.nodes);
       await write(leader, 1);
-      expect(await ask(leader, read)).toMatchObject({ type: 'ok', value: 1, servedBy: leader });
+      expect(await invoke(leader, read)).toMatchObject({ type: 'ok', value: 1, servedBy: leader });
       return leader;
-    }, PATIENCE);
+    }, WAIT_OPTIONS);
 
     const others = cluster.nodes.filter((node) => node !== old);
     const links = others.flatMap((other) => [
       { from: old, to: other },
       { from: other, to: old },
     ]);
-    const cut = await defined(cluster.links, 'it was asked for').cut(links);
-    const clocks = defined(cluster.clocks, 'it was asked for');
+    const cut = await defined(cluster.links, 'the cluster was launched with link faults').cut(
+      links,
+    );
+    const clocks = defined(cluster.clocks, 'the cluster was launched with clock faults');
     await using _back = await clocks.jump([old], -3600 * SECOND);
-    await write(await leaderOf(others), 2);
+    await write(await waitForLeader(others), 2);
 
-    // It has nothing newer, and with its lease it would say so.
-    expect(await ask(old, read, 'stale')).toMatchObject({ type: 'ok', value: 1 });
-    expect(await ask(old, read)).not.toMatchObject({ type: 'ok' });
+    // The old leader still holds the old value, and would return it if its lease were valid.
+    expect(await invoke(old, read, 'stale')).toMatchObject({ type: 'ok', value: 1 });
+    expect(await invoke(old, read)).not.toMatchObject({ type: 'ok' });
     await cut[Symbol.asyncDispose]();
     await vi.waitFor(async () => {
-      expect(await ask(old, read)).toMatchObject({ type: 'ok', value: 2 });
-    }, PATIENCE);
+      expect(await invoke(old, read)).toMatchObject({ type: 'ok', value: 2 });
+    }, WAIT_OPTIONS);
   },
 );

@@ -1,16 +1,17 @@
 import type { Client } from '../../contracts/client.ts';
 import type { ConnectOptions } from '../../contracts/target.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
-import { UserError } from '../../lib/user-error.ts';
 import { callOf } from '../../raft/client/calls.ts';
 import { type Attempted, completionAs } from '../../raft/client/session-client.ts';
 import type { Exchange } from '../tcp/connection.ts';
+import { unsupportedOperationError } from '../unsupported-operation.ts';
 import { commandOf, MODELS } from './commands.ts';
 import { Connection, countdown } from './connection.ts';
-import { isDefinite } from './errors.ts';
 import { isRefusal, type Reply } from './reply.ts';
 
-/** A client of one server, primary or replica. @param wait - how many replicas must confirm each write */
+const TARGET = { target: 'redis', code: 'GONG-E405', models: MODELS };
+
+/** Creates a client of one server. Each write waits for `wait` replicas to confirm it. */
 export function connectTo(
   url: string,
   { readMode, model }: ConnectOptions,
@@ -21,13 +22,14 @@ export function connectTo(
     async invoke(invocation, deadlineNs) {
       const call = MODELS.includes(model) ? callOf(model, invocation) : undefined;
       const command = call === undefined ? undefined : commandOf(call, readMode);
-      if (call === undefined || command === undefined) throw notKnown(invocation.f, model);
+      if (call === undefined || command === undefined)
+        throw unsupportedOperationError(invocation, model, TARGET);
       const isCompared = call.type === 'command' && call.command.type === 'cas';
       const leftNs = countdown(deadlineNs);
-      const attempted = attemptedBy(await connection.exchange(command, deadlineNs), isCompared);
+      const attempted = toAttempted(await connection.exchange(command, deadlineNs), isCompared);
       if (wait > 0 && call.type === 'command' && attempted.type === 'ok' && attempted.applied) {
-        const error = await whyUnconfirmed(connection, wait, leftNs());
-        // The primary has the write. Nothing takes it back, but a failover may lose it.
+        const error = await waitForReplicas(connection, wait, leftNs());
+        // The primary has applied the write, but a failover may lose it.
         if (error !== undefined) return { type: 'info', error };
       }
       return completionAs(model, invocation, attempted);
@@ -36,13 +38,13 @@ export function connectTo(
   };
 }
 
-/** `WAIT` is about the writes of its own socket, so it must follow their answer at once. */
-async function whyUnconfirmed(
+/** Returns an error unless enough replicas confirm. `WAIT` covers only its own socket's writes. */
+async function waitForReplicas(
   connection: Connection,
   replicas: number,
   leftNs: number,
 ): Promise<string | undefined> {
-  // The rest of the time is for the answer. A time-out of 0 would mean none.
+  // Leave some time for the response. A timeout of 0 would mean no timeout.
   const timeoutMs = Math.max(1, Math.floor((0.8 * leftNs) / MILLISECOND));
   const waited = await connection.exchange(['WAIT', String(replicas), String(timeoutMs)], leftNs);
   if (waited.type !== 'reply') return `WAIT: ${waited.error}`;
@@ -52,8 +54,8 @@ async function whyUnconfirmed(
   return `WAIT: ${JSON.stringify(reply)} of ${replicas} replicas confirmed`;
 }
 
-/** @param isCompared - the answer is whether the value was the expected one */
-function attemptedBy(exchange: Exchange<Reply>, isCompared: boolean): Attempted {
+/** @param isCompared - whether the reply is the result of a compare-and-set */
+function toAttempted(exchange: Exchange<Reply>, isCompared: boolean): Attempted {
   if (exchange.type === 'never-sent') return { type: 'refused', error: exchange.error };
   if (exchange.type === 'maybe-sent') return { type: 'unknown', error: exchange.error };
   const { reply } = exchange;
@@ -61,18 +63,27 @@ function attemptedBy(exchange: Exchange<Reply>, isCompared: boolean): Attempted 
     const { refusal: error } = reply;
     return { type: isDefinite(error) ? 'refused' : 'unknown', error };
   }
-  // No command of a client is answered with a list.
+  // No command of this client returns an array.
   if (typeof reply === 'object' && reply !== null)
-    return { type: 'unknown', error: 'an unexpected list' };
+    return { type: 'unknown', error: 'unexpected array reply' };
   return { type: 'ok', value: reply, applied: !isCompared || reply === 1, served: {} };
 }
 
-function notKnown(f: string, model: string): UserError {
-  return new UserError({
-    kind: 'usage',
-    code: 'GONG-E405',
-    what: `the redis target cannot ${f} as a ${model}`,
-    why: `it knows the operations of ${MODELS.join(', ')}`,
-    fix: 'choose a workload of these: gong workloads',
-  });
+/**
+ * Error prefixes that prove that a command had no effect, each with its reason. After any other
+ * error, including unknown ones, it may have had one. Source: `processCommand` in `server.c` of
+ * Redis 7.0, which checks all of these before it runs a command.
+ */
+const DEFINITE_ERRORS: ReadonlyMap<string, string> = new Map([
+  ['READONLY', 'a replica rejects commands that might write'],
+  ['LOADING', 'a server that has just started loads its data first'],
+  ['MASTERDOWN', 'a replica that must not serve stale data has lost its primary'],
+  ['NOREPLICAS', 'the primary has fewer replicas than it requires'],
+  ['MISCONF', 'the server cannot persist data and rejects writes'],
+  ['NOAUTH', 'authentication is checked first'],
+]);
+
+/** Returns whether this error proves that the command had no effect. */
+function isDefinite(refusal: string): boolean {
+  return DEFINITE_ERRORS.has(refusal.split(' ')[0] ?? '');
 }

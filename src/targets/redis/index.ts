@@ -19,33 +19,33 @@ import { Prober } from './probe.ts';
 import { promises } from './promises.ts';
 import { electionTimeoutNsMax, rolesOf } from './sentinel.ts';
 import { readServerSettings } from './server-settings.ts';
-import { parseTunables, resolveSettings, type Settings } from './settings.ts';
+import { redisSettings, type Settings } from './settings.ts';
 
-/** Redis or Valkey: a primary, its replicas, and perhaps Sentinels that replace the primary. */
+/** Creates the Redis or Valkey target: a primary, replicas, and optional Sentinels for failover. */
 export function makeRedisTarget(
   flavor: 'redis' | 'valkey' = 'redis',
-  chosen: Settings = {},
+  runSettings: Settings = {},
 ): Target & LaunchableTarget {
-  const tunables = parseTunables(flavor, chosen);
-  const hasFailover = tunables.sentinels > 0;
+  const config = redisSettings(flavor).parse(runSettings);
+  const hasFailover = config.sentinels > 0;
   const prober = new Prober();
-  const launch = (request: LaunchRequest, parts: RedisNodeParts): LaunchSpec => {
+  const launch = (request: LaunchRequest, setup: RedisNodeParts): LaunchSpec => {
     if (hasFailover) prober.add(request.node, announcedBy(request, request.node));
-    return redisNode(request, parts, flavor);
+    return redisNode(request, setup, flavor);
   };
   return {
     name: flavor,
     readModes: ['any', 'primary'],
     functions: FUNCTIONS,
     hasLeader: hasFailover,
-    roles: rolesOf(tunables),
+    roles: rolesOf(config),
     answersAlone: true,
     onlyFollowersDial: true,
     fatalPatterns: FATAL_PATTERNS,
     needsLeader: (f, readMode) => f !== 'read' || readMode === 'primary',
     configured: (settings) => makeRedisTarget(flavor, settings),
     nodesDefault(settings) {
-      const { sentinels } = parseTunables(flavor, settings);
+      const { sentinels } = redisSettings(flavor).parse(settings);
       return flavor === 'redis' && sentinels === 0 ? 5 : 3 + sentinels;
     },
     promises: (context) => promises(flavor, context),
@@ -55,13 +55,13 @@ export function makeRedisTarget(
       versions: {
         ...debianVersions('redis'),
         whyNoDowngrade:
-          'Redis 7.0 cannot read the snapshots of 8.0, neither from its disk nor from a primary',
+          'Redis 7.0 cannot read the snapshots of 8.0, either from disk or from a primary',
       },
       container: { image: 'redis', launch: (request) => launch(request, IN_CONTAINER) },
     }),
-    resolveSettings: (settings) => resolveSettings(flavor, settings),
-    ...(hasFailover && { electionTimeoutNsMax: () => electionTimeoutNsMax(tunables) }),
+    resolveSettings: redisSettings(flavor).resolve,
+    ...(hasFailover && { electionTimeoutNsMax: () => electionTimeoutNsMax(config) }),
     probe: (url, timeoutNs) => prober.probe(url, timeoutNs),
-    connect: (url, options) => connectTo(url, options, tunables.wait),
+    connect: (url, options) => connectTo(url, options, config.wait),
   };
 }

@@ -2,29 +2,29 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { LaunchRequest, LaunchSpec } from '../../contracts/target.ts';
 import { defined } from '../../lib/assert.ts';
-import { UserError } from '../../lib/user-error.ts';
+import { usageError } from '../../lib/failure-message.ts';
 import { type FoundProgram, requireProgram } from '../install/find.ts';
 import { addressesOf, type RelayPlan } from '../relay/announced.ts';
 import type { KeptProgram } from '../relay/run-to-end.ts';
 import type { Place } from '../relay/tcp.ts';
 import { roleNames } from '../roles.ts';
 import { rolesOf, sentinelConfig, SHORTEN_WAITS, wordsOf } from './sentinel.ts';
-import { type Flavor, parseTunables, type RedisTunables } from './settings.ts';
+import { type Flavor, redisSettings, type RedisTunables } from './settings.ts';
 
-const KEEPER = fileURLToPath(new URL('./keeper.ts', import.meta.url));
+const WRAPPER_PATH = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
 
-/** A server logs one of these when an assertion fails or it gives up, and never otherwise. */
+/** A server logs these lines only on a failed assertion or a panic. */
 export const FATAL_PATTERNS: readonly RegExp[] = [/=== ASSERTION FAILED/, /Guru Meditation/];
 
-/** What `keeper.ts` is told. */
+/** The argument of `wrapper.ts`. */
 export interface KeptRedis extends KeptProgram {
-  /** Where clients reach the server. */
+  /** The address on which the server serves clients. */
   readonly server: Place;
-  /** Where connections arrive that came through a link: Redis itself has one port for all. */
+  /** The address at which connections arrive from a link, since Redis has no separate peer port. */
   readonly behindLinks: Place;
-  /** Needed where nodes on one machine tell each other their addresses. */
+  /** Needed when nodes on one machine advertise their addresses to each other. */
   readonly relay?: RelayPlan | undefined;
-  /** Written at the first start only: the program keeps the results of failovers there. */
+  /** Written only at the first start, because Redis records failovers in this file. */
   readonly config?: { readonly file: string; readonly lines: readonly string[] };
   /** A command to send after every start. */
   readonly setup?: readonly string[];
@@ -32,42 +32,42 @@ export interface KeptRedis extends KeptProgram {
 
 export interface RedisNodeParts {
   readonly program: Pick<FoundProgram, 'file' | 'env'>;
-  /** The command for `keeper.ts`. */
-  readonly keeper: readonly [command: string, program: string];
-  /** Added to the arguments of the program. */
+  /** The command that runs `wrapper.ts`. */
+  readonly wrapper: readonly [command: string, program: string];
+  /** Extra arguments for the server. */
   readonly args?: readonly string[];
 }
 
 export const IN_CONTAINER: RedisNodeParts = {
   program: { file: 'redis-server', env: {} },
-  keeper: ['node', '/gong/redis-keeper.mjs'],
-  // Clients come from outside of the container, through a port that is published on loopback only.
+  wrapper: ['node', '/gong/redis-keeper.mjs'],
+  // Clients connect from outside the container, through a port published only on loopback.
   args: ['--protected-mode', 'no'],
 };
 
-/** @throws UserError when this machine does not have the program */
+/** @throws UserError when the program is not installed */
 export function onThisMachine(program: string, { version }: LaunchRequest): RedisNodeParts {
-  return { program: requireProgram(program, version), keeper: [process.execPath, KEEPER] };
+  return { program: requireProgram(program, version), wrapper: [process.execPath, WRAPPER_PATH] };
 }
 
 /**
- * The command of one node. The first one begins as the primary, and the last ones may be Sentinels.
+ * Returns a node's command. The first node starts as the primary; the last ones may be Sentinels.
  *
- * @throws UserError (`usage`) when the settings are wrong, or do not fit the number of nodes
+ * @throws UserError (`usage`) when the settings are invalid or need more nodes
  */
 export function redisNode(
   request: LaunchRequest,
-  { program, keeper, args = [] }: RedisNodeParts,
+  { program, wrapper, args = [] }: RedisNodeParts,
   flavor: Flavor = 'redis',
 ): LaunchSpec {
   const { dataDir, host, clientPort, peerPort, initial, settings } = request;
-  const tunables = parseTunables(flavor, settings);
-  requireReplicas(flavor, tunables, initial.length);
+  const parsed = redisSettings(flavor).parse(settings);
+  requireReplicas(flavor, parsed, initial.length);
   const own =
-    tunables.sentinels > 0
-      ? withFailover(request, tunables)
-      : { args: [...serverArgs(tunables), ...(flavor === 'redlock' ? [] : followFirst(request))] };
-  const kept: KeptRedis = {
+    parsed.sentinels > 0
+      ? withFailover(request, parsed)
+      : { args: [...serverArgs(parsed), ...(flavor === 'redlock' ? [] : replicaArgs(request))] };
+  const launch: KeptRedis = {
     ...own,
     command: program.file,
     args: [
@@ -79,10 +79,10 @@ export function redisNode(
     server: { host, port: clientPort },
     behindLinks: { host, port: peerPort },
   };
-  return { command: keeper[0], args: [keeper[1], JSON.stringify(kept)], env: {} };
+  return { command: wrapper[0], args: [wrapper[1], JSON.stringify(launch)], env: {} };
 }
 
-/** The address of a node that Sentinels pass on. It leads every caller through its own link. */
+/** Returns a node's advertised address, which routes every caller through its own link. */
 export function announcedBy(request: LaunchRequest, node: string): Place {
   const { peers, host, peerPort: port } = request;
   return (
@@ -92,20 +92,20 @@ export function announcedBy(request: LaunchRequest, node: string): Place {
 
 function withFailover(
   request: LaunchRequest,
-  tunables: RedisTunables,
+  parsed: RedisTunables,
 ): Pick<KeptRedis, 'args' | 'relay' | 'config' | 'setup'> {
   const { node, initial, dataDir, host, clientPort } = request;
-  const roles = roleNames(rolesOf(tunables), request);
+  const roles = roleNames(rolesOf(parsed), request);
   const addresses = addressesOf(request);
   const relay = addresses?.planFor({ host, port: clientPort });
   const source = addresses === undefined ? [] : ['--bind-source-addr', addresses.sourceOf(node)];
   const file = path.resolve(dataDir, 'node.conf');
   const own = announcedBy(request, node);
-  const primary = announcedBy(request, defined(initial[0], 'a cluster has a node'));
+  const primary = announcedBy(request, defined(initial[0], 'a cluster has at least one node'));
   if (roles[node] === 'server') {
     const lines = node === initial[0] ? [] : [`replicaof ${wordsOf(primary)}`];
     const announce = flags({ 'replica-announce-ip': own.host, 'replica-announce-port': own.port });
-    const args = [file, ...serverArgs(tunables), ...announce, ...source];
+    const args = [file, ...serverArgs(parsed), ...announce, ...source];
     return { args, relay, config: { file, lines } };
   }
   const others = (role: string): readonly Place[] =>
@@ -114,11 +114,11 @@ function withFailover(
       .filter((one) => one !== node && roles[one] === role)
       .map((one) => announcedBy(request, one));
   const watched = { own, primary, replicas: others('server'), otherSentinels: others('sentinel') };
-  const config = { file, lines: sentinelConfig(watched, tunables) };
+  const config = { file, lines: sentinelConfig(watched, parsed) };
   return { args: [file, '--sentinel', ...source], relay, config, setup: SHORTEN_WAITS };
 }
 
-function followFirst({ peers, initial }: LaunchRequest): readonly string[] {
+function replicaArgs({ peers, initial }: LaunchRequest): readonly string[] {
   const primary = peers.find(({ id }) => id === initial[0]);
   return primary === undefined ? [] : ['--replicaof', primary.host, String(primary.port)];
 }
@@ -128,7 +128,7 @@ function serverArgs({ fsync, minReplicas }: RedisTunables): readonly string[] {
     save: '',
     appendonly: fsync === 'never' ? 'no' : 'yes',
     ...(fsync === 'never' ? {} : { appendfsync: fsync }),
-    // Replicas are there a moment after the primary, and not five seconds.
+    // Start replica synchronization immediately instead of after five seconds.
     'repl-diskless-sync-delay': 0,
     ...(minReplicas > 0 && { 'min-replicas-to-write': minReplicas, 'min-replicas-max-lag': 1 }),
   });
@@ -146,11 +146,10 @@ function requireReplicas(
   const replicas = Math.max(wait, minReplicas, sentinels > 0 ? 1 : 0);
   const nodesMin = 1 + replicas + sentinels;
   if (nodes >= nodesMin) return;
-  throw new UserError({
-    kind: 'usage',
+  throw usageError({
     code: 'GONG-E451',
-    what: `--nodes ${nodes} is too few for these settings of ${flavor}`,
-    why: `the run needs 1 as primary, ${replicas} as replica and ${sentinels} as Sentinel`,
+    what: `--nodes ${nodes} is too few for these ${flavor} settings`,
+    why: `the required nodes are: primary 1, replicas ${replicas}, Sentinels ${sentinels}`,
     fix: `pass --nodes ${nodesMin} or more`,
   });
 }

@@ -2,15 +2,15 @@ import type { AnomalyKind, Weakness } from '../../contracts/anomaly.ts';
 import type { ConsistencyPromise, PromiseContext } from '../../contracts/target.ts';
 import { hasReads } from '../../raft/client/calls.ts';
 import { MODELS } from './commands.ts';
-import { type Flavor, parseTunables } from './settings.ts';
+import { type Flavor, redisSettings } from './settings.ts';
 
 /** The kinds of fault that can restart a server. */
-const RESTARTS = ['kill', 'power', 'rolling', 'memory', 'disk', 'exec'];
+const RESTART_FAULTS = ['kill', 'power', 'rolling', 'memory', 'disk', 'exec'];
 
 /** Sources: the pages on replication, persistence and Sentinel in Redis's documentation. */
 export function promises(flavor: Flavor, context: PromiseContext): ConsistencyPromise {
   const { readMode, settings, serverSettings, model = 'register' } = context;
-  const { sentinels, wait } = parseTunables(flavor, settings);
+  const { sentinels, wait } = redisSettings(flavor).parse(settings);
   // A write may be read before it is lost. An element whose removal is lost is delivered again.
   const loss: readonly AnomalyKind[] = ['lost-write', hasReads(model) ? 'dirty-read' : 'duplicate'];
   const weaknesses = [
@@ -19,13 +19,13 @@ export function promises(flavor: Flavor, context: PromiseContext): ConsistencyPr
   if (sentinels > 0 || serverSettings?.[`${flavor}.hasSentinels`] === 'true') {
     const note =
       wait === 0
-        ? 'a replaced primary may still serve clients, and a failover loses its unreplicated writes'
-        : 'a replaced primary may still serve clients, and WAIT only makes lost writes less likely';
+        ? 'a deposed primary may still serve clients, and a failover loses its unreplicated writes'
+        : 'a deposed primary may still serve clients, and WAIT only makes lost writes less likely';
     weaknesses.push({ allows: [...loss, 'stale-read'], note });
   }
   const common = { models: MODELS, ...(weaknesses.length > 0 && { weaknesses }) };
   if (readMode === 'any' && hasReads(model)) {
-    const note = 'a replica answers reads from what has reached it';
+    const note = 'a replica serves reads from the data that it has received so far';
     return { ...common, consistency: 'weaker', allows: ['stale-read'], note };
   }
   if (weaknesses.length === 0) return { ...common, consistency: 'linearizable' };
@@ -35,10 +35,10 @@ export function promises(flavor: Flavor, context: PromiseContext): ConsistencyPr
 }
 
 /**
- * The weakness of servers that acknowledge writes before they sync them; empty if they sync first. Servers of
- * `--endpoints` have Redis's default, no append-only file, until they report another setting.
+ * Returns the weakness of servers that acknowledge writes before syncing them, if any. External
+ * servers are assumed to have no append-only file (Redis's default) unless they report one.
  *
- * @param consequence - a clause: the effect of a restart
+ * @param consequence - a clause that describes the effect of a restart
  */
 export function restartWeaknesses(
   flavor: Flavor,
@@ -47,11 +47,11 @@ export function restartWeaknesses(
   consequence: string,
 ): readonly Weakness[] {
   if (serverSettings === undefined) {
-    const isSynced = parseTunables(flavor, settings).fsync === 'always';
-    return isSynced ? [] : [{ allows, note: consequence, faults: RESTARTS }];
+    const isSynced = redisSettings(flavor).parse(settings).fsync === 'always';
+    return isSynced ? [] : [{ allows, note: consequence, faults: RESTART_FAULTS }];
   }
   if (serverSettings[`${flavor}.fsync`] === 'always') return [];
-  // These servers may also restart without a fault of the run.
+  // External servers may also restart without an injected fault.
   return [
     {
       allows,

@@ -7,22 +7,22 @@ export interface Place {
 }
 
 /**
- * Listens, and joins each connection with the one that `dial` makes for it. Nothing is read before that is there,
- * and an end in one direction is passed on alone. Rejects when the port is taken.
+ * Listens and pipes each connection to the one that `dial` opens. Nothing is read before that, and
+ * half-closes are forwarded. Rejects when the port is in use.
  */
 export async function relay(
-  place: Place,
+  address: Place,
   dial: (socket: Socket) => Promise<Socket>,
 ): Promise<Server> {
   const options = { allowHalfOpen: true, pauseOnConnect: true, noDelay: true };
   const server = createServer(options, (socket) => {
     socket.on('error', () => socket.destroy());
     dial(socket).then(
-      (other) => join(socket, other),
+      (other) => pipeBothWays(socket, other),
       () => socket.destroy(),
     );
   });
-  server.listen(place.port, place.host);
+  server.listen(address.port, address.host);
   await once(server, 'listening');
   return server;
 }
@@ -33,13 +33,13 @@ export async function open({ host, port }: Place): Promise<Socket> {
   return socket;
 }
 
-function join(one: Socket, other: Socket): void {
+function pipeBothWays(one: Socket, other: Socket): void {
   for (const [from, to] of [
     [one, other],
     [other, one],
   ] as const) {
     from.on('error', () => from.destroy());
-    // A pipe passes on an orderly end alone. After one, `to` may still have bytes to send.
+    // A pipe forwards only a clean close. After one, `to` may still have bytes to send.
     from.on('close', (hadError) => (hadError ? to.destroy() : to.destroySoon()));
     if (from.destroyed) to.destroy();
     from.pipe(to);

@@ -1,3 +1,4 @@
+import { usageError } from '../../lib/failure-message.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { Connection, type ConnectionOptions, describeError } from './connection.ts';
 import type { Query, Wire } from './wire.ts';
@@ -44,12 +45,11 @@ export function mergeServerSettings(
       const values = [...new Set(entries.map(([, value]) => value))].toSorted();
       if (values.length === 1 || !settable.includes(name))
         return [`${target}.${name}`, values.join()];
-      throw new UserError({
-        kind: 'usage',
+      throw usageError({
         code: 'GONG-E571',
         what: `the servers differ in ${target}.${name}: ${values.join(' and ')}`,
-        why: 'this setting decides how the run is judged, so all sessions need the same value',
-        fix: `configure all servers alike, or choose the value: --set ${target}.${name}=${values[0]}`,
+        why: 'this setting determines how the run is checked, so all sessions need the same value',
+        fix: `configure all servers identically, or choose the value: --set ${target}.${name}=${values[0]}`,
       });
     }),
   );
@@ -75,13 +75,13 @@ export function loginDenied(
   url: string,
   why: string,
 ): UserError {
-  return new UserError({
-    kind: 'usage',
+  return usageError({
     code: 'GONG-E467',
-    what: `${url} refuses Gong's user or database`,
+    what: `${url} denied access for the configured user or database`,
     why,
     fix:
-      `name a user who may create a table: --set ${name}.user=NAME --set ${name}.database=NAME, ` +
-      `with the password in the environment variable ${wire.passwordVariable}`,
+      `pass a user who may create tables: --set ${name}.user=NAME --set ` +
+      `${name}.database=NAME, with the password in the environment variable ` +
+      `${wire.passwordVariable}`,
   });
 }

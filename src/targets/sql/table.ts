@@ -1,4 +1,5 @@
 import type { Json } from '../../../checker/index.ts';
+import { tryParseJson } from '../responses.ts';
 import { type Query, TABLE, type Wire } from './wire.ts';
 
 /** Gong's table as a key-value store. Each method is one statement; null stands for an absent key. */
@@ -12,12 +13,12 @@ export class Table {
   }
 
   async read(key: string): Promise<Json> {
-    return parsed((await this.#text(key)) ?? 'null');
+    return parseValue((await this.#text(key)) ?? 'null');
   }
 
   /** A list is stored with a comma before each element. */
   async readList(key: string): Promise<Json> {
-    return parsed(`[${((await this.#text(key)) ?? '').replace(/^,/, '')}]`);
+    return parseValue(`[${((await this.#text(key)) ?? '').replace(/^,/, '')}]`);
   }
 
   async append(key: string, element: Json): Promise<void> {
@@ -57,11 +58,8 @@ export class Table {
   }
 }
 
-/** A text that no client wrote goes into the history as it is, so that the checker sees it. */
-function parsed(text: string): Json {
-  try {
-    return JSON.parse(text) as Json;
-  } catch {
-    return text;
-  }
+/** Invalid JSON is recorded as a string, so that the checker reports it as never written. */
+function parseValue(text: string): Json {
+  const value = tryParseJson(text) as Json | undefined;
+  return value === undefined ? text : value;
 }

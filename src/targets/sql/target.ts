@@ -10,7 +10,7 @@ import type {
   Target,
 } from '../../contracts/target.ts';
 import { SECOND } from '../../lib/duration.ts';
-import { UserError } from '../../lib/user-error.ts';
+import { usageError } from '../../lib/failure-message.ts';
 import { connectTo, type RollbackCheck } from './client.ts';
 import { Connection, type ConnectionOptions, describeError } from './connection.ts';
 import { FUNCTIONS, MODELS } from './operations.ts';
@@ -21,22 +21,22 @@ import {
   type ServerSettings,
   stripPrefix,
 } from './server-settings.ts';
-import { parseTunables, requireOwnLogin, type SettingsOwner, type Tunables } from './settings.ts';
+import { requireOwnLogin, type SettingsOwner, sqlSettings, type Tunables } from './settings.ts';
 import { Table } from './table.ts';
 import type { Query } from './wire.ts';
 
-type Launch = (request: LaunchRequest, tunables: Tunables) => LaunchSpec;
+type Launch = (request: LaunchRequest, config: Tunables) => LaunchSpec;
 
-/** What a system documents for its settings. */
+/** The guarantee that a system's documentation gives for its settings. */
 export interface Documented {
   readonly isolation: IsolationLevel;
-  /** Why even single statements need not be linearizable; absent when they must be. */
+  /** Set if even single statements need not be linearizable, with the reason. */
   readonly weaker?: { readonly note: string; readonly allows: readonly AnomalyKind[] } | undefined;
-  /** Anomalies that the system admits beyond that, also in transactions. */
+  /** Further documented anomalies, which also apply to transactions. */
   readonly weaknesses?: readonly Weakness[];
 }
 
-/** The facts of a run that decide a system's promise, beside its settings. */
+/** The properties of a run, besides its settings, that determine a system's guarantee. */
 export interface Deployment {
   readonly nodes: number;
   readonly readMode: string;
@@ -56,11 +56,11 @@ export const AFTER_LOST_COMMITS: readonly AnomalyKind[] = [
 /** The faults that can crash a server or its machine. */
 export const CRASH_FAULTS: readonly string[] = ['kill', 'power', 'memory', 'exec'];
 
-/** What sets one SQL database apart from the others. */
+/** The definition of one SQL database system. */
 export interface SqlSystem extends SettingsOwner {
   readonly portDefault: number;
   readonly readModes?: readonly string[];
-  documented(tunables: Tunables, deployment: Deployment): Documented;
+  documented(config: Tunables, deployment: Deployment): Documented;
   /**
    * Sets up a client's session: its isolation level, at least.
    *
@@ -68,7 +68,7 @@ export interface SqlSystem extends SettingsOwner {
    */
   prepare(
     query: Query,
-    tunables: Tunables,
+    config: Tunables,
     client: { readonly readMode: string; readonly endpoints: number },
   ): Promise<RollbackCheck | undefined>;
   readVersion(query: Query): Promise<string | undefined>;
@@ -77,79 +77,72 @@ export interface SqlSystem extends SettingsOwner {
    *
    * @param explicit - the settings that the user passed
    */
-  readSettings?(
-    query: Query,
-    tunables: Tunables,
-    explicit: ServerSettings,
-  ): Promise<ServerSettings>;
+  readSettings?(query: Query, config: Tunables, explicit: ServerSettings): Promise<ServerSettings>;
   /** See `Target.answersAlone`. */
-  answersAlone?(tunables: Tunables): boolean;
-  /** For a primary with standbys, which dial it. */
+  answersAlone?(config: Tunables): boolean;
+  /** Defined for a system whose standbys connect to one primary. */
   readonly isStandby?: (query: Query) => Promise<boolean>;
-  /** For a system that replaces its primary. Only the primary serves clients. */
+  /** Defined for a system with failover, where only the primary serves clients. */
   readonly failover?: {
     status(query: Query): Promise<NodeStatus>;
-    timeoutNs(tunables: Tunables): number;
+    timeoutNs(config: Tunables): number;
   };
-  /** Absent: it is reached by `--endpoints` only. */
+  /** Undefined for a system that can be tested only through `--endpoints`. */
   readonly launch?: Launch;
   readonly launchInContainer?: Launch;
   readonly fatalPatterns?: readonly RegExp[];
   /** See `Target.remarks`. */
   remarks?(
-    tunables: Tunables,
+    config: Tunables,
     run: { readonly nodes: number; readonly isLaunched: boolean },
   ): readonly string[];
 }
 
-/** The target for a SQL database. `configured` makes it again with the settings of a run. */
+/** Creates the target for a SQL database. `configured` recreates it with a run's settings. */
 export function sqlTarget(
   system: SqlSystem,
   settings: Readonly<Record<string, string>> = {},
   endpoints?: readonly string[],
 ): Target {
   const { name, wire, portDefault, launch, launchInContainer } = system;
-  const tunables = parseTunables(system, settings);
+  const config = sqlSettings(system).parse(settings);
   const isLaunched = endpoints === undefined;
   for (const url of endpoints ?? []) requireAddressOnly(system, url);
   /** URLs of nodes that have accepted the login. */
   const admitted = new Set<string>();
-  const reach = (url: string): ConnectionOptions => {
-    const { user, database, tls } = tunables;
+  const connectionOptions = (url: string): ConnectionOptions => {
+    const { user, database, tls } = config;
     const password = isLaunched ? '' : (process.env[wire.passwordVariable] ?? '');
     return { url, portDefault, wire, login: { user, database, password, hasTls: tls === 'true' } };
   };
-  const launching = (how: Launch) => (request: LaunchRequest) => {
-    const its = parseTunables(system, request.settings);
-    requireOwnLogin(name, its);
-    return how(request, its);
+  const withParsedSettings = (how: Launch) => (request: LaunchRequest) => {
+    const launchConfig = sqlSettings(system).parse(request.settings);
+    requireOwnLogin(name, launchConfig);
+    return how(request, launchConfig);
   };
   return {
     name,
     readModes: system.readModes ?? ['default'],
     functions: FUNCTIONS,
     isolation: { setting: `${name}.isolation`, levels: system.levels },
-    ...leadershipOf(system),
+    ...leadershipOptions(system),
     // Nodes copy their data from each other, one at a time.
     startNsMax: 90 * SECOND,
-    answersAlone: system.answersAlone?.(tunables) ?? false,
+    answersAlone: system.answersAlone?.(config) ?? false,
     onlyFollowersDial: system.isStandby !== undefined,
     fatalPatterns: system.fatalPatterns ?? [],
-    remarks: (_, nodes = 1) => system.remarks?.(tunables, { nodes, isLaunched }) ?? [],
-    promises: (context) => promiseOf(system, context),
-    ...(launch && { launch: launching(launch) }),
+    remarks: (_, nodes = 1) => system.remarks?.(config, { nodes, isLaunched }) ?? [],
+    promises: (context) => buildPromise(system, context),
+    ...(launch && { launch: withParsedSettings(launch) }),
     ...(launchInContainer && {
-      container: { image: name, switchesUser: true, launch: launching(launchInContainer) },
+      container: { image: name, switchesUser: true, launch: withParsedSettings(launchInContainer) },
     }),
     configured: (...run) => sqlTarget(system, ...run),
-    resolveSettings(given) {
-      const entries = Object.entries(parseTunables(system, given));
-      return Object.fromEntries(entries.map(([key, value]) => [`${name}.${key}`, value]));
-    },
+    resolveSettings: sqlSettings(system).resolve,
     async probe(url, timeoutNs): Promise<NodeStatus | ProbeFailure> {
       try {
-        using connection = new Connection(reach(url));
-        const status = await connection.within(timeoutNs, (query) => statusOf(system, query));
+        using connection = new Connection(connectionOptions(url));
+        const status = await connection.within(timeoutNs, (query) => readStatus(system, query));
         admitted.add(url);
         return status;
       } catch (error) {
@@ -160,47 +153,49 @@ export function sqlTarget(
       }
     },
     serverVersion: (url, timeoutNs) =>
-      inspectServer(name, { ...reach(url), timeoutNs }, (query) => system.readVersion(query)),
+      inspectServer(name, { ...connectionOptions(url), timeoutNs }, (query) =>
+        system.readVersion(query),
+      ),
     ...(system.readSettings && {
       async readServerSettings({ endpoints: urls, explicitSettings, timeoutNs }) {
         const read = async (query: Query): Promise<ServerSettings> =>
-          (await system.readSettings?.(query, tunables, stripPrefix(name, explicitSettings))) ?? {};
+          (await system.readSettings?.(query, config, stripPrefix(name, explicitSettings))) ?? {};
         const servers = await Promise.all(
-          urls.map((url) => inspectServer(name, { ...reach(url), timeoutNs }, read)),
+          urls.map((url) => inspectServer(name, { ...connectionOptions(url), timeoutNs }, read)),
         );
-        return mergeServerSettings(name, servers, Object.keys(tunables));
+        return mergeServerSettings(name, servers, Object.keys(config));
       },
     }),
     connect(url, { readMode, model }) {
       const client = { readMode, endpoints: endpoints?.length ?? 0 };
-      const prepare = (query: Query) => system.prepare(query, tunables, client);
-      return connectTo({ ...reach(url), prepare }, model);
+      const prepare = (query: Query) => system.prepare(query, config, client);
+      return connectTo({ ...connectionOptions(url), prepare }, model);
     },
   };
 }
 
-function leadershipOf(system: SqlSystem): Partial<Target> {
+function leadershipOptions(system: SqlSystem): Partial<Target> {
   const { failover } = system;
   if (failover === undefined) return { nodesDefault: () => 1 };
   return {
     nodesDefault: () => 3,
     hasLeader: true,
     needsLeader: () => true,
-    electionTimeoutNsMax: (settings) => failover.timeoutNs(parseTunables(system, settings)),
+    electionTimeoutNsMax: (settings) => failover.timeoutNs(sqlSettings(system).parse(settings)),
   };
 }
 
-function promiseOf(system: SqlSystem, context: PromiseContext): ConsistencyPromise {
+function buildPromise(system: SqlSystem, context: PromiseContext): ConsistencyPromise {
   const { settings, readMode, model, nodes = 1, serverSettings = {} } = context;
   const deployment = { nodes, readMode, model, servers: stripPrefix(system.name, serverSettings) };
-  const documented = system.documented(parseTunables(system, settings), deployment);
+  const documented = system.documented(sqlSettings(system).parse(settings), deployment);
   const { isolation, weaker } = documented;
   const weaknesses = [...(documented.weaknesses ?? [])];
-  // This model is judged by linearizability, which has no names for the anomalies of a weak level.
+  // This model is checked for linearizability, which does not classify isolation anomalies.
   if (model === 'txn-kv' && isolation !== 'serializable') {
     weaknesses.push({
       allows: ['other'],
-      note: `${isolation} allows results that no serial order has`,
+      note: `${isolation} allows results that match no serial order`,
     });
   }
   const common = { models: MODELS, isolation, ...(weaknesses.length > 0 && { weaknesses }) };
@@ -209,8 +204,8 @@ function promiseOf(system: SqlSystem, context: PromiseContext): ConsistencyPromi
     : { consistency: 'weaker', ...weaker, ...common };
 }
 
-/** A node serves when it has the table. The first probe of a node that takes writes creates it. */
-async function statusOf(
+/** A node serves once it has the table, which the first probe of a writable node creates. */
+async function readStatus(
   { wire, isStandby, failover }: SqlSystem,
   query: Query,
 ): Promise<NodeStatus> {
@@ -225,15 +220,16 @@ async function statusOf(
   return { role: (await isStandby(query)) ? 'follower' : 'leader', term: 0 };
 }
 
-/** A password in a query would be stored with the run, and `sslmode` would be ignored. */
+/** Rejects a path or query: a password would be saved with the run, and `sslmode` ignored. */
 function requireAddressOnly({ name, wire }: SqlSystem, url: string): void {
   const { host, pathname, search } = new URL(url);
   if (pathname.length <= 1 && search === '') return;
-  throw new UserError({
-    kind: 'usage',
+  throw usageError({
     code: 'GONG-E484',
     what: `the endpoint ${host} has a path or a query`,
-    why: 'Gong would ignore them, and store them in the run directory',
-    fix: `name host and port only; use --set ${name}.database=NAME, --set ${name}.tls=true and ${wire.passwordVariable}`,
+    why: 'Gong would ignore the path and query, but save them in the run directory',
+    fix:
+      `pass only host and port; use --set ${name}.database=NAME, --set ${name}.tls=true and ` +
+      `${wire.passwordVariable}`,
   });
 }

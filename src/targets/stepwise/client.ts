@@ -1,12 +1,12 @@
 import type { Client } from '../../contracts/client.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
-import { UserError } from '../../lib/user-error.ts';
 import { type Call, callOf } from '../../raft/client/calls.ts';
 import { type Attempted, completionAs } from '../../raft/client/session-client.ts';
+import { unsupportedOperationError } from '../unsupported-operation.ts';
 
 /** A step throws this to end its operation without a result. */
 export class StepError extends Error {
-  /** `fail`: the operation certainly changed nothing. `info`: it may have. */
+  /** `fail` if the operation certainly had no effect, `info` if it may have had one. */
   readonly outcome: 'fail' | 'info';
 
   constructor(outcome: 'fail' | 'info', message: string) {
@@ -15,44 +15,38 @@ export class StepError extends Error {
   }
 }
 
-/** The result of an operation that happened. */
+/** Returns the result of an operation that was applied. */
 export function done(value: string | number | null = null): Attempted {
   return { type: 'ok', value, applied: true, served: {} };
 }
 
-/** The result of an operation that saw that its condition did not hold. */
+/** The result of an operation whose condition did not hold. */
 export const NOT_APPLIED: Attempted = { type: 'ok', value: null, applied: false, served: {} };
 
 export interface StepwiseParts {
   readonly target: string;
   readonly model: string;
-  /** The models that the target serves. */
+  /** The models that the target supports. */
   readonly models: readonly string[];
-  /** Closed with the client. */
+  /** The client closes this connection when it is disposed. */
   readonly connection: AsyncDisposable;
   /**
-   * Does one operation; undefined when the store has no such operation.
+   * Performs one operation, or returns undefined if the store does not support it.
    *
-   * @param endMs - the deadline of all its steps, on the clock of `performance.now()`
+   * @param endMs - the `performance.now()` deadline for all of its steps
    */
   readonly perform: (call: Call, endMs: number) => Promise<Attempted> | undefined;
 }
 
-/** A client whose operations take several requests, of which at most one changes what others see. */
-export function stepwiseClient(parts: StepwiseParts): Client {
-  const { target, model, models, connection, perform } = parts;
+/** Creates a client whose operations take several requests, at most one with a visible effect. */
+export function stepwiseClient(options: StepwiseParts): Client {
+  const { target, model, models, connection, perform } = options;
   return {
     async invoke(invocation, deadlineNs) {
       const call = models.includes(model) ? callOf(model, invocation) : undefined;
       const performed = call && perform(call, performance.now() + deadlineNs / MILLISECOND);
       if (performed === undefined) {
-        throw new UserError({
-          kind: 'usage',
-          code: 'GONG-E430',
-          what: `the ${target} target cannot ${invocation.f} as a ${model}`,
-          why: `it knows the operations of ${models.join(', ')}`,
-          fix: 'choose a workload that it serves: gong workloads',
-        });
+        throw unsupportedOperationError(invocation, model, { target, code: 'GONG-E430', models });
       }
       try {
         return completionAs(model, invocation, await performed);
@@ -65,7 +59,7 @@ export function stepwiseClient(parts: StepwiseParts): Client {
   };
 }
 
-/** The text of whatever a socket or a driver threw. */
+/** Returns an error's message, or its name if the message is empty. */
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message || error.name : String(error);
 }

@@ -3,38 +3,32 @@ import { assert } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import type { Place } from '../relay/tcp.ts';
 
-/** How one request ended. */
+/** The result of one request. */
 export type Exchange<Reply> =
   | { readonly type: 'reply'; readonly reply: Reply }
-  /** Not a byte of it left this process, and none will. */
+  /** No byte of the request was sent, and none will be. */
   | { readonly type: 'never-sent'; readonly error: string }
-  /** It was handed to the socket; what became of it is not known. */
+  /** The request was written to the socket, and its outcome is unknown. */
   | { readonly type: 'maybe-sent'; readonly error: string };
 
-/** One message of a server. */
+/** One parsed server message. */
 export interface Frame<Reply> {
   readonly reply: Reply;
-  /** How many bytes it took. */
+  /** The message's length. */
   readonly bytes: number;
 }
 
-/** What a connection must know of a wire protocol. None of its functions may throw. */
+/** Describes a wire protocol to a connection. None of its functions may throw. */
 export interface Protocol<Reply> {
-  /** For error messages: `Redis`. */
+  /** The protocol's name in error messages, such as `Redis`. */
   readonly name: string;
-  /** The port of a URL that names none. */
+  /** The port to use for a URL without one. */
   readonly portDefault: number;
-  /** Reads one message from the start of what has arrived. Undefined while more has to come. */
+  /** Parses one message from the start of the buffer. Returns undefined while it is incomplete. */
   read(from: Buffer): Frame<Reply> | 'malformed' | undefined;
-  /** An exchange that opens every new socket. If it fails, the request behind it was never sent. */
-  readonly handshake?: {
-    request(): string | Uint8Array;
-    /** Why the socket cannot be used; undefined when the server accepted. */
-    refusal(reply: Reply): string | undefined;
-  };
 }
 
-interface Asked<Reply> {
+interface PendingRequest<Reply> {
   readonly request: string | Uint8Array;
   readonly resolve: (exchange: Exchange<Reply>) => void;
   readonly timer: NodeJS.Timeout;
@@ -42,109 +36,85 @@ interface Asked<Reply> {
 }
 
 /**
- * One socket to one server, opened when it is needed and given up after anything but a whole answer. One
- * request at a time, sent once: clients from npm repeat requests after a lost connection.
+ * A lazily opened socket to one server, discarded after anything but a complete response. It sends
+ * one request at a time and never retries, unlike npm clients after a lost connection.
  */
 export class FramedConnection<Reply> implements AsyncDisposable {
-  readonly #place: Place;
+  readonly #address: Place;
   readonly #protocol: Protocol<Reply>;
   #socket: Socket | undefined;
   #received: Buffer = Buffer.alloc(0);
-  #asked: Asked<Reply> | undefined;
+  #pending: PendingRequest<Reply> | undefined;
 
-  /** @param url - only its host and port count */
+  /** @param url - only the host and port are used */
   constructor(url: string, protocol: Protocol<Reply>) {
     const { hostname, port } = new URL(url);
     const host = hostname.replace(/^\[|\]$/g, '');
-    this.#place = { host, port: port === '' ? protocol.portDefault : Number(port) };
+    this.#address = { host, port: port === '' ? protocol.portDefault : Number(port) };
     this.#protocol = protocol;
   }
 
-  /** Never rejects. @param deadlineNs - from now; connecting and the handshake count */
+  /** Never rejects. @param deadlineNs - the timeout from now, including the time to connect */
   send(request: string | Uint8Array, deadlineNs: number): Promise<Exchange<Reply>> {
-    assert(this.#asked === undefined, 'a connection has one request at a time');
+    assert(this.#pending === undefined, 'a connection has one request at a time');
     const { promise, resolve } = Promise.withResolvers<Exchange<Reply>>();
-    const timer = setTimeout(() => this.#lose('no answer in time'), deadlineNs / MILLISECOND);
-    this.#asked = { request, resolve, timer, isSent: false };
+    const timer = setTimeout(() => this.#fail('no answer in time'), deadlineNs / MILLISECOND);
+    this.#pending = { request, resolve, timer, isSent: false };
     if (this.#socket === undefined) this.#socket = this.#open();
     else this.#write();
     return promise;
   }
 
-  /** A request that is under way ends as it stands. */
+  /** Closes the socket, which ends any pending request. */
   async [Symbol.asyncDispose](): Promise<void> {
     const socket = this.#socket;
-    this.#lose('the connection was given up');
+    this.#fail('the client closed the connection');
     if (socket === undefined || socket.closed) return;
     await new Promise<void>((resolve) => void socket.once('close', () => resolve()));
   }
 
   #open(): Socket {
-    const socket = connect({ ...this.#place, noDelay: true });
+    const socket = connect({ ...this.#address, noDelay: true });
     this.#received = Buffer.alloc(0);
-    // What a socket says after it was given up belongs to nobody.
-    const whileCurrent =
-      <T>(act: (value: T) => void) =>
-      (value: T): void => {
-        if (this.#socket === socket) act(value);
-      };
-    socket.once('connect', () => {
-      if (this.#socket === socket) this.#greet(socket);
-    });
-    socket.on(
-      'data',
-      whileCurrent((chunk: Buffer) => this.#take(chunk)),
-    );
-    socket.on(
-      'error',
-      whileCurrent((error: Error) => this.#lose(error.message || error.name)),
-    );
-    socket.on(
-      'close',
-      whileCurrent(() => this.#lose('the other side closed the connection')),
-    );
+    // Ignore events from a socket that has been discarded.
+    const isCurrent = (): boolean => this.#socket === socket;
+    socket.once('connect', () => isCurrent() && this.#write());
+    socket.on('data', (chunk: Buffer) => isCurrent() && this.#receive(chunk));
+    socket.on('error', (error) => isCurrent() && this.#fail(error.message || error.name));
+    socket.on('close', () => isCurrent() && this.#fail('the server closed the connection'));
     return socket;
   }
 
-  #greet(socket: Socket): void {
-    const { handshake } = this.#protocol;
-    if (handshake === undefined) this.#write();
-    else socket.write(handshake.request());
-  }
-
   #write(): void {
-    if (this.#asked === undefined) return;
-    // From here on everything is "maybe".
-    this.#asked.isSent = true;
-    this.#socket?.write(this.#asked.request);
+    if (this.#pending === undefined) return;
+    // From here on, any failure leaves the outcome unknown.
+    this.#pending.isSent = true;
+    this.#socket?.write(this.#pending.request);
   }
 
-  #take(chunk: Buffer): void {
-    if (this.#asked === undefined) return this.#lose('an answer that nobody asked for');
+  #receive(chunk: Buffer): void {
+    if (this.#pending === undefined) return this.#fail('unsolicited response');
     this.#received = Buffer.concat([this.#received, chunk]);
     const frame = this.#protocol.read(this.#received);
     if (frame === undefined) return;
-    if (frame === 'malformed') return this.#lose(`an answer that is not of ${this.#protocol.name}`);
+    if (frame === 'malformed') return this.#fail(`invalid ${this.#protocol.name} response`);
     const isAll = frame.bytes === this.#received.length;
     this.#received = Buffer.alloc(0);
-    if (!isAll) return this.#lose('two answers to one request');
-    if (this.#asked.isSent) return this.#end({ type: 'reply', reply: frame.reply });
-    const refusal = this.#protocol.handshake?.refusal(frame.reply);
-    if (refusal === undefined) this.#write();
-    else this.#lose(refusal);
+    if (!isAll) return this.#fail('second response to one request');
+    this.#end({ type: 'reply', reply: frame.reply });
   }
 
-  #lose(error: string): void {
+  #fail(error: string): void {
     this.#socket?.destroy();
     this.#socket = undefined;
-    if (this.#asked === undefined) return;
-    this.#end({ type: this.#asked.isSent ? 'maybe-sent' : 'never-sent', error });
+    if (this.#pending === undefined) return;
+    this.#end({ type: this.#pending.isSent ? 'maybe-sent' : 'never-sent', error });
   }
 
   #end(exchange: Exchange<Reply>): void {
-    const asked = this.#asked;
-    this.#asked = undefined;
-    clearTimeout(asked?.timer);
-    asked?.resolve(exchange);
+    const pending = this.#pending;
+    this.#pending = undefined;
+    clearTimeout(pending?.timer);
+    pending?.resolve(exchange);
   }
 }

@@ -1,23 +1,23 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 
-/** What is planted in a small store: nothing, unless asked. */
+/** The bugs to plant in a small store. By default there are none. */
 export interface PlantedFaults {
-  /** Every so many writes one is acknowledged and forgotten. */
+  /** Every nth write is acknowledged but lost. */
   readonly loseEvery?: number;
-  /** Every `everyMs` it answers nobody for `forMs`; what came meanwhile is done then, in order. */
+  /** Every `everyMs`, the store stalls for `forMs` and then handles queued requests in order. */
   readonly stall?: { readonly everyMs: number; readonly forMs: number };
-  /** How long each operation takes, in milliseconds: then clients, not the machine, limit the rate. */
+  /** The duration of each operation, so that the clients and not the machine limit the rate. */
   readonly serviceMs?: number;
-  /** Answers everything with this text and status 200. */
+  /** The store responds to every request with this text and status 200. */
   readonly garbage?: string;
-  /** Takes requests and answers none. */
+  /** The store accepts requests and never responds. */
   readonly hang?: boolean;
-  /** Ends its process, in the middle of an answer, after so many operations. */
+  /** The process exits in the middle of a response after this many operations. */
   readonly dieAfter?: number;
 }
 
-/** What it was asked for, by itself: to be compared with what a history says. */
+/** The store's own request counts, for comparison with a history. */
 export interface StoreCounts {
   readonly reads: number;
   readonly writes: number;
@@ -30,8 +30,8 @@ export interface SmallStore extends AsyncDisposable {
 }
 
 /**
- * A key-value store over plain HTTP, one process and all in memory, so linearizable unless something
- * is planted. Somebody else's store, as far as Gong is concerned:
+ * Starts an in-memory HTTP key-value store that stands in for a user's system. It is linearizable
+ * unless a bug is planted.
  *
  * - `GET /kv/KEY`: 200 with the value as text, or 404
  * - `PUT /kv/KEY`: stores the body, 204
@@ -63,7 +63,7 @@ class Store {
   readonly counts: { reads: number; writes: number; cas: number } = { reads: 0, writes: 0, cas: 0 };
   readonly #planted: PlantedFaults;
   readonly #values = new Map<string, string>();
-  readonly #beganMs = performance.now();
+  readonly #startedMs = performance.now();
   #operations = 0;
 
   constructor(planted: PlantedFaults) {
@@ -82,11 +82,11 @@ class Store {
         return;
       }
       const act = (): void => {
-        const answer = this.#answer(request, Buffer.concat(chunks).toString('utf8'));
-        response.writeHead(answer.status, { 'content-type': 'text/plain' });
+        const result = this.#answer(request, Buffer.concat(chunks).toString('utf8'));
+        response.writeHead(result.status, { 'content-type': 'text/plain' });
         if (this.#operations >= dieAfter) {
           response.write('', () => process.exit(1));
-        } else response.end(answer.body ?? '');
+        } else response.end(result.body ?? '');
       };
       const waitMs = this.#stallLeftMs() + (this.#planted.serviceMs ?? 0);
       if (waitMs === 0) act();
@@ -95,9 +95,9 @@ class Store {
   }
 
   #answer(request: IncomingMessage, body: string): { status: number; body?: string } {
-    const [, room, key = '', verb] = (request.url ?? '').split('/');
-    if (room === 'health') return { status: 200, body: JSON.stringify(this.counts) };
-    if (room !== 'kv' || key === '') return { status: 400 };
+    const [, route, key = '', verb] = (request.url ?? '').split('/');
+    if (route === 'health') return { status: 200, body: JSON.stringify(this.counts) };
+    if (route !== 'kv' || key === '') return { status: 400 };
     this.#operations++;
     if (request.method === 'GET') {
       this.counts.reads++;
@@ -125,8 +125,8 @@ class Store {
   #stallLeftMs(): number {
     const { stall } = this.#planted;
     if (stall === undefined) return 0;
-    const phaseMs = (performance.now() - this.#beganMs) % stall.everyMs;
-    // The first stretch of each period is undisturbed, so that a run can begin.
+    const phaseMs = (performance.now() - this.#startedMs) % stall.everyMs;
+    // The stall is at the end of each period, so that a run can start.
     return phaseMs < stall.everyMs - stall.forMs ? 0 : stall.everyMs - phaseMs;
   }
 }

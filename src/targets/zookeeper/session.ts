@@ -1,5 +1,4 @@
 import { messageOf, StepError } from '../stepwise/client.ts';
-import { type Conflict, CONFLICTS, isDefinite, nameOf } from './errors.ts';
 import { packetOf, Reader } from './jute.ts';
 import { type Answer, CLOSE_SESSION, type Request } from './requests.ts';
 import { Wire } from './wire.ts';
@@ -7,15 +6,15 @@ import { Wire } from './wire.ts';
 /** The client sends no pings. When an idle session expires, the next request opens a new one. */
 export const SESSION_TIMEOUT_MS = 30_000;
 
-/** Protocol version, last transaction seen, time-out, no session id, no password, not read-only. */
+/** The fields are: protocol version, last zxid, timeout, session id, password and read-only. */
 const NEW_SESSION = packetOf([0, 0n, SESSION_TIMEOUT_MS, 0n, '\0'.repeat(16), false]);
 
 export type Result<T> = { readonly value: T } | Conflict;
 
-/** Sends one request within the deadline of its operation: see `Session.ask`. */
+/** Sends one request within its operation's deadline. */
 export type Ask = <T>(request: Request<T>) => Promise<Result<T>>;
 
-/** A session with one server, opened when it is needed. One request at a time, each sent once. */
+/** A lazily opened session with one server. It sends one request at a time and never retries. */
 export class Session implements AsyncDisposable {
   readonly #url: string;
   #wire: Wire | undefined;
@@ -31,22 +30,22 @@ export class Session implements AsyncDisposable {
   async ask<T>(request: Request<T>, endMs: number): Promise<Result<T>> {
     this.#isIdle = false;
     const wire = this.#wire?.isOpen === true ? this.#wire : await this.#open(endMs);
-    if (performance.now() >= endMs) throw new StepError('fail', 'not sent in time');
+    if (performance.now() >= endMs) throw new StepError('fail', 'timed out before sending');
     const unanswered = request.isChange ? 'info' : 'fail';
-    const answer = await this.#exchange(wire, request, endMs).catch((error: unknown) => {
+    const response = await this.#exchange(wire, request, endMs).catch((error: unknown) => {
       wire[Symbol.dispose]();
       throw new StepError(unanswered, messageOf(error));
     });
     this.#isIdle = true;
-    if ('value' in answer) return answer;
-    const conflict = CONFLICTS.get(answer.code);
+    if ('value' in response) return response;
+    const conflict = CONFLICTS.get(response.code);
     if (conflict !== undefined) return conflict;
-    if (isDefinite(answer.code)) throw new StepError('fail', nameOf(answer.code));
+    if (isDefinite(response.code)) throw new StepError('fail', errorName(response.code));
     wire[Symbol.dispose]();
-    throw new StepError(unanswered, nameOf(answer.code));
+    throw new StepError(unanswered, errorName(response.code));
   }
 
-  /** Does not wait for the server: a session that it does not close expires. */
+  /** Does not wait for the server, because an unclosed session expires anyway. */
   [Symbol.asyncDispose](): Promise<void> {
     this.#isDisposed = true;
     if (this.#isIdle && this.#wire?.isOpen === true) this.#send(this.#wire, CLOSE_SESSION);
@@ -54,7 +53,7 @@ export class Session implements AsyncDisposable {
     return Promise.resolve();
   }
 
-  /** No request is sent before the server has granted the session, so every failure here is certain. */
+  /** No request is sent before the session is granted, so every failure here is definite. */
   async #open(endMs: number): Promise<Wire> {
     if (this.#isDisposed) throw new StepError('fail', 'the client is closed');
     const wire = new Wire(this.#url);
@@ -63,19 +62,19 @@ export class Session implements AsyncDisposable {
     try {
       wire.send(NEW_SESSION);
       const grantedTimeoutMs = (await wire.packet(endMs)).readInt32BE(4);
-      if (grantedTimeoutMs <= 0) throw new Error('the server refused it');
+      if (grantedTimeoutMs <= 0) throw new Error('the server rejected the session');
       return wire;
     } catch (error) {
       wire[Symbol.dispose]();
-      throw new StepError('fail', `no session: ${messageOf(error)}`);
+      throw new StepError('fail', `could not open a session: ${messageOf(error)}`);
     }
   }
 
   async #exchange<T>(wire: Wire, request: Request<T>, endMs: number): Promise<Answer<T>> {
     this.#send(wire, request);
     const reader = new Reader(await wire.packet(endMs));
-    if (reader.int() !== this.#xid) throw new Error('the answer belongs to another request');
-    // The server's last transaction id.
+    if (reader.int() !== this.#xid) throw new Error('the response belongs to another request');
+    // Skip the server's last transaction id.
     reader.bytes(8);
     const code = reader.int();
     return code === 0 ? request.read(reader) : { code };
@@ -86,8 +85,52 @@ export class Session implements AsyncDisposable {
   }
 }
 
-/** @throws StepError (`fail`) for a conflict: the request changed nothing */
+/** @throws StepError (`fail`) for a conflict, because the request changed nothing */
 export function valueOf<T>(result: Result<T>): T {
   if (typeof result !== 'string') return result.value;
-  throw new StepError('fail', `another client changed the node first: ${result}`);
+  throw new StepError('fail', `another client changed the znode first: ${result}`);
+}
+
+/** ZooKeeper's error codes. Source: `KeeperException.Code` of ZooKeeper 3.8. */
+
+/** The leader found that the request conflicts with the tree, and committed this error instead. */
+type Conflict = 'NoNode' | 'BadVersion' | 'NodeExists';
+
+const CONFLICTS: ReadonlyMap<number, Conflict> = new Map<number, Conflict>([
+  [-101, 'NoNode'],
+  [-103, 'BadVersion'],
+  [-110, 'NodeExists'],
+]);
+
+/** Errors that prove that a request did not take effect. */
+const DEFINITE_ERRORS: ReadonlyMap<number, string> = new Map([
+  // The server does not know the request type and does not forward the request.
+  [-6, 'Unimplemented'],
+  // The leader checks path, permissions and quota before it proposes a change.
+  [-8, 'BadArguments'],
+  [-102, 'NoAuth'],
+  [-114, 'InvalidACL'],
+  [-125, 'QuotaExceeded'],
+  // A read-only server has no leader to forward the request to.
+  [-119, 'NotReadOnly'],
+]);
+
+/** After these errors, and after any unlisted code, the request may have taken effect. */
+const INDEFINITE_ERRORS: ReadonlyMap<number, string> = new Map([
+  // The server may have failed after the commit, while building the response.
+  [-1, 'SystemError'],
+  [-5, 'MarshallingError'],
+  // These errors describe the connection or session, not the request.
+  [-4, 'ConnectionLoss'],
+  [-7, 'OperationTimeout'],
+  [-112, 'SessionExpired'],
+  [-118, 'SessionMoved'],
+]);
+
+function isDefinite(code: number): boolean {
+  return DEFINITE_ERRORS.has(code);
+}
+
+function errorName(code: number): string {
+  return DEFINITE_ERRORS.get(code) ?? INDEFINITE_ERRORS.get(code) ?? `error ${code}`;
 }

@@ -1,22 +1,23 @@
 import { existsSync } from 'node:fs';
 import { glob, mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { errorMessage } from '../../../lib/text.ts';
 import { UserError } from '../../../lib/user-error.ts';
-import { output } from './command.ts';
+import { output, succeeds } from './command.ts';
 
-/** What an image takes from Debian. */
+/** The Debian packages that an image needs. */
 export interface Packages {
   readonly names: readonly string[];
-  /** `trixie`; by default the machine's own, whatever that is. */
+  /** A Debian suite such as `trixie`. The default is this machine's suite. */
   readonly suite?: string;
 }
 
 /**
- * Unpacks packages, and all that they depend on, into a directory: a root file system with everything
- * below `usr`. Nothing is installed on this machine, and no rights are needed.
+ * Unpacks packages and their dependencies into a merged-`/usr` root file system and returns its
+ * path. This installs nothing on the machine and needs no privileges.
  *
- * @param scratch - an empty directory for what is fetched
- * @throws UserError (`infrastructure`, GONG-E205) when they are not to be had
+ * @param scratch - an empty directory for downloads
+ * @throws UserError (`infrastructure`, GONG-E205) when the packages cannot be downloaded
  */
 export async function unpackPackages(
   packages: Packages,
@@ -30,13 +31,13 @@ export async function unpackPackages(
     await download(packages, scratch, signal);
   } catch (cause) {
     signal?.throwIfAborted();
-    throw notToBeHad(packages, cause);
+    throw downloadError(packages, cause);
   }
   for await (const file of glob(path.join(scratch, 'archives/*.deb'))) {
     await output('dpkg-deb', ['--extract', file, root]);
     await rm(file);
   }
-  // Packages of older suites still have files outside of `usr`.
+  // Packages of older suites still have files outside `usr`.
   for (const name of ['bin', 'sbin', 'lib', 'lib64']) {
     const [old, merged] = [path.join(root, name), path.join(root, 'usr', name)];
     await mkdir(merged, { recursive: true });
@@ -47,13 +48,10 @@ export async function unpackPackages(
   return root;
 }
 
-async function download(
-  packages: Packages,
-  scratch: string,
-  signal: AbortSignal | undefined,
-): Promise<void> {
-  const options = [
-    // As if nothing were installed: so everything that they need is named, and no lock is taken.
+/** Returns apt options that need no privileges, write only to `scratch`, and take no lock. */
+export function aptOptions(scratch: string): readonly string[] {
+  return [
+    // With an empty dpkg status, apt selects all dependencies.
     'Dir::State::status=/dev/null',
     'Debug::NoLocking=1',
     `Dir::Cache=${scratch}`,
@@ -61,40 +59,48 @@ async function download(
     'Acquire::Retries=2',
     'Acquire::http::Timeout=20',
   ];
+}
+
+async function download(
+  packages: Packages,
+  scratch: string,
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  const options = aptOptions(scratch);
   const fetchAll = async (more: readonly string[]): Promise<void> => {
     const flags = [...options, ...more].flatMap((option) => ['-o', option]);
     const install = ['install', '--yes', '--download-only', '--no-install-recommends'];
     await output('apt-get', [...install, ...flags, ...packages.names], signal);
   };
   if (packages.suite === undefined) {
-    // The machine's own lists, if it has some that are fresh enough.
-    const isDone = await fetchAll([]).then(
-      () => true,
-      () => false,
-    );
+    // Try the machine's own package lists first; they may be missing or stale.
+    const isDone = await succeeds(fetchAll([]));
     signal?.throwIfAborted();
     if (isDone) return;
   }
   const lists = path.join(scratch, 'lists');
   await mkdir(path.join(lists, 'partial'), { recursive: true });
-  const own = [`Dir::State::Lists=${lists}`, ...(await sourcesOf(packages.suite, scratch))];
+  const own = [`Dir::State::Lists=${lists}`, ...(await suiteOptions(packages.suite, scratch))];
   const update = [...options, ...own].flatMap((option) => ['-o', option]);
   await output('apt-get', ['update', ...update], signal);
   await fetchAll(own);
 }
 
-/** The machine's own source of Debian, with another suite's name in it. */
-async function sourcesOf(suite: string | undefined, scratch: string): Promise<readonly string[]> {
+/** Returns apt options that select a suite on this machine's Debian mirror. */
+async function suiteOptions(
+  suite: string | undefined,
+  scratch: string,
+): Promise<readonly string[]> {
   if (suite === undefined) return [];
   const uri = await debianMirror();
-  if (uri === undefined) throw new Error('no source of Debian packages in /etc/apt');
+  if (uri === undefined) throw new Error('no Debian mirror is configured in /etc/apt');
   const keyring = '/usr/share/keyrings/debian-archive-keyring.gpg';
   const list = path.join(scratch, 'suite.list');
   await writeFile(list, `deb [signed-by=${keyring}] ${uri} ${suite} main\n`);
   return [`Dir::Etc::sourcelist=${list}`, 'Dir::Etc::sourceparts=-'];
 }
 
-/** Where this machine gets Debian's packages from; undefined when it has no such source. */
+/** Returns the URL of this machine's Debian mirror, if it has one. */
 export async function debianMirror(): Promise<string | undefined> {
   for await (const file of glob('/etc/apt/{sources.list,sources.list.d/*.{list,sources}}')) {
     const text = await readFile(file, 'utf8');
@@ -104,19 +110,19 @@ export async function debianMirror(): Promise<string | undefined> {
   return undefined;
 }
 
-function notToBeHad({ names, suite }: Packages, cause: unknown): UserError {
-  const said = cause instanceof Error ? cause.message : String(cause);
+function downloadError({ names, suite }: Packages, cause: unknown): UserError {
+  const message = errorMessage(cause);
   const isDebian = existsSync('/usr/bin/apt-get');
   return new UserError({
     kind: 'infrastructure',
     code: 'GONG-E205',
-    what: `Debian's packages are not to be had: ${names.join(', ')}${suite === undefined ? '' : ` of ${suite}`}`,
+    what: `could not download Debian packages: ${names.join(', ')}${suite === undefined ? '' : ` from ${suite}`}`,
     why: isDebian
-      ? (said.split('\n').find((line) => line.startsWith('E: ')) ?? said).replace(/^E: /, '')
-      : 'no image registry answers the engine, and this machine has no apt-get to build without one',
+      ? (message.split('\n').find((line) => line.startsWith('E: ')) ?? message).replace(/^E: /, '')
+      : 'Docker cannot reach an image registry, and this machine has no apt-get to build without one',
     fix: isDebian
-      ? 'see that `apt-get update` works here, or that the engine reaches a registry (`docker pull node`)'
-      : 'give the engine access to an image registry: `docker pull node` must work',
+      ? 'check that `apt-get update` works, or that Docker can reach a registry (`docker pull node`)'
+      : 'give Docker access to an image registry: `docker pull node` must work',
     cause,
   });
 }

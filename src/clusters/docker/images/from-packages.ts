@@ -19,16 +19,16 @@ import { type Layer, layerOf, loadImage, packLayer } from './image-archive.ts';
 import type { BuildSite, Inputs } from './index.ts';
 import { RootFileSystem } from './root-file-system.ts';
 
-/** Makes an image without any registry: of Debian's packages, this Node, and our programs. */
+/** Builds an image without a registry, from Debian packages, this Node and Gong's programs. */
 export async function buildFromPackages(
   engine: Engine,
   inputs: Inputs,
-  site: BuildSite,
+  context: BuildSite,
 ): Promise<void> {
   const { recipe, tag, programs, name } = inputs;
-  const layers: Layer[] = [await packagesLayer(engine, inputs, site)];
+  const layers: Layer[] = [await packagesLayer(engine, inputs, context)];
   if (recipe.hasNode) {
-    const directory = path.join(site.scratch, 'node');
+    const directory = path.join(context.scratch, 'node');
     const program = path.join(directory, 'usr/local/bin/node');
     await mkdir(path.dirname(program), { recursive: true });
     await copyFile(process.execPath, program);
@@ -36,41 +36,41 @@ export async function buildFromPackages(
     layers.push(await packLayer(directory, `${directory}.tar`));
   }
   if (programs.size > 0) {
-    const directory = path.join(site.scratch, 'programs');
+    const directory = path.join(context.scratch, 'programs');
     for (const [file, text] of programs) {
       await mkdir(path.dirname(path.join(directory, file)), { recursive: true });
       await writeFile(path.join(directory, file), text);
     }
     layers.push(await packLayer(directory, `${directory}.tar`));
   }
-  site.onProgress?.(`${name}: loading it into the engine`);
+  context.onProgress?.(`${name}: loading the image into Docker`);
   const labels = { 'gong.image': name };
   const { architecture } = engine;
   const { command = ['/bin/sh'], env } = recipe;
-  const parts = { tag, layers, architecture, labels, command, env };
-  await loadImage(engine, parts, site.signal);
+  const options = { tag, layers, architecture, labels, command, env };
+  await loadImage(engine, options, context.signal);
 }
 
 /**
- * What comes from packages is kept on this machine: an image of a changed program is made in a second, also
- * without a network, and is the same however often it is made.
+ * Builds the layer of Debian packages and caches it. Rebuilding an image after a code change then
+ * takes a second, works offline and is reproducible.
  */
-async function packagesLayer(engine: Engine, inputs: Inputs, site: BuildSite): Promise<Layer> {
+async function packagesLayer(engine: Engine, inputs: Inputs, context: BuildSite): Promise<Layer> {
   const { recipe, name } = inputs;
   const users = recipe.user === undefined ? [] : [recipe.user];
-  const parts = [engine.architecture, recipe.packages, recipe.files, recipe.hasNode, ...users];
-  const key = createHash('sha256').update(JSON.stringify(parts)).digest('hex').slice(0, 32);
+  const options = [engine.architecture, recipe.packages, recipe.files, recipe.hasNode, ...users];
+  const key = createHash('sha256').update(JSON.stringify(options)).digest('hex').slice(0, 32);
   const cache = path.join(process.env['XDG_CACHE_HOME'] ?? path.join(homedir(), '.cache'), 'gong');
-  const kept = path.join(cache, 'layers', `${key}.tar`);
-  if (existsSync(kept) && site.isForced !== true) return layerOf(kept);
+  const cachedFile = path.join(cache, 'layers', `${key}.tar`);
+  if (existsSync(cachedFile) && context.isForced !== true) return layerOf(cachedFile);
 
-  site.onProgress?.(`${name}: fetching Debian's ${recipe.packages.names.join(', ')}`);
+  context.onProgress?.(`${name}: downloading Debian packages ${recipe.packages.names.join(', ')}`);
   const from = await unpackPackages(
     recipe.packages,
-    path.join(site.scratch, 'packages'),
-    site.signal,
+    path.join(context.scratch, 'packages'),
+    context.signal,
   );
-  const to = path.join(site.scratch, 'layer');
+  const to = path.join(context.scratch, 'layer');
   await makeSkeleton(to);
   for (const { name: user, id } of users) {
     await appendFile(path.join(to, 'etc/passwd'), `${user}:x:${id}:${id}::/:/bin/sh\n`);
@@ -80,19 +80,19 @@ async function packagesLayer(engine: Engine, inputs: Inputs, site: BuildSite): P
   await root.add(recipe.files);
   if (recipe.hasNode) await root.addLibrariesOf(process.execPath);
   await linkApplets(to);
-  await mkdir(path.dirname(kept), { recursive: true });
-  // Whoever does the same at the same time writes the same bytes: the last one stays.
-  const unfinished = `${kept}.${process.pid}`;
+  await mkdir(path.dirname(cachedFile), { recursive: true });
+  // Concurrent builds write identical bytes, so it does not matter which rename wins.
+  const unfinished = `${cachedFile}.${process.pid}`;
   try {
     await packLayer(to, unfinished);
-    await rename(unfinished, kept);
+    await rename(unfinished, cachedFile);
   } finally {
     await rm(unfinished, { force: true });
   }
-  return layerOf(kept);
+  return layerOf(cachedFile);
 }
 
-/** What programs expect to find. */
+/** Creates the standard directories and files that programs expect. */
 async function makeSkeleton(root: string): Promise<void> {
   for (const name of ['bin', 'sbin', 'lib', 'lib64']) {
     await mkdir(path.join(root, 'usr', name), { recursive: true });
@@ -104,12 +104,12 @@ async function makeSkeleton(root: string): Promise<void> {
   await writeFile(path.join(root, 'etc/group'), 'root:x:0:\n');
 }
 
-/** Busybox is every program whose name it is called by, but for those that are there themselves. */
+/** Links each BusyBox applet to the binary, unless a real program has that name. */
 async function linkApplets(root: string): Promise<void> {
   const busybox = path.join(root, 'usr/bin/busybox');
   for (const applet of (await output(busybox, ['--list'])).trim().split('\n')) {
-    const places = ['usr/bin', 'usr/sbin'].map((directory) => path.join(root, directory, applet));
-    if (places.some((place) => existsSync(place))) continue;
+    const files = ['usr/bin', 'usr/sbin'].map((directory) => path.join(root, directory, applet));
+    if (files.some((file) => existsSync(file))) continue;
     await symlink('busybox', path.join(root, 'usr/bin', applet));
   }
 }

@@ -5,11 +5,11 @@ import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { type Header, pack, type Pack } from 'tar-stream';
 
-/** Something in an archive: a text, or what a path of this machine leads to. */
+/** A tar entry, whose content is either a string or a local path. */
 export type Entry =
   { readonly name: string; readonly text: string } | { readonly name: string; readonly at: string };
 
-/** All that is below a directory, in the order of names. */
+/** Yields all entries under a directory, recursively and sorted by name. */
 export async function* below(directory: string, prefix = ''): AsyncGenerator<Entry, void, void> {
   const found = await readdir(directory, { withFileTypes: true });
   for (const one of found.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
@@ -20,8 +20,8 @@ export async function* below(directory: string, prefix = ''): AsyncGenerator<Ent
 }
 
 /**
- * Packs files. Times, owners and the maker's umask leave no trace, and neither does what a system adds to its
- * files: macOS's own `tar` packs `com.apple.provenance`, which Docker refuses (moby#47517).
+ * Creates a reproducible tar stream without times, owners, umask or extended attributes. macOS's
+ * `tar` would add `com.apple.provenance`, which Docker rejects (moby#47517).
  */
 export function tarOf(entries: Iterable<Entry> | AsyncIterable<Entry>): Readable {
   const archive = pack();
@@ -29,7 +29,6 @@ export function tarOf(entries: Iterable<Entry> | AsyncIterable<Entry>): Readable
   return Readable.from(archive);
 }
 
-/** @see tarOf */
 export async function writeTar(entries: AsyncIterable<Entry>, file: string): Promise<void> {
   await pipeline(tarOf(entries), createWriteStream(file));
 }
@@ -49,15 +48,15 @@ async function add(archive: Pack, entry: Entry): Promise<void> {
     return promise;
   }
   const { at } = entry;
-  const about = await lstat(at);
+  const stats = await lstat(at);
   const header: Partial<Header> & { name: string } = { name, mtime, mode: 0o755 };
-  if (about.isSymbolicLink()) {
+  if (stats.isSymbolicLink()) {
     archive.entry({ ...header, type: 'symlink', linkname: await readlink(at) }, done);
-  } else if (about.isDirectory()) {
+  } else if (stats.isDirectory()) {
     archive.entry({ ...header, name: `${name}/`, type: 'directory' }, done);
   } else {
-    const mode = (about.mode & 0o111) === 0 ? 0o644 : 0o755;
-    const sink = archive.entry({ ...header, mode, type: 'file', size: about.size }, done);
+    const mode = (stats.mode & 0o111) === 0 ? 0o644 : 0o755;
+    const sink = archive.entry({ ...header, mode, type: 'file', size: stats.size }, done);
     pipeline(createReadStream(at), sink as unknown as NodeJS.WritableStream).catch(reject);
   }
   return promise;

@@ -1,17 +1,21 @@
 import type { Invocation } from '../../../contracts/client.ts';
+import { tryParseJson } from '../../responses.ts';
 import { type Fields, fieldsOf, fromBase64, numberOf, recordsOf, toBase64 } from '../gateway.ts';
 import { headerOf } from '../members.ts';
 import { under } from '../requests.ts';
 
 type Json = Invocation['value'];
 
-/** The time to live of a lease that must outlast the run: 30 days. */
+/** The TTL of a lease that must outlast the run: 30 days. */
 const LASTING_SECONDS = 30 * 24 * 3600;
 
 export interface Request {
   readonly path: string;
   readonly body: object;
-  readonly told: (answer: Fields) => { readonly value: Json; readonly applied?: boolean };
+  readonly parseResponse: (response: Fields) => {
+    readonly value: Json;
+    readonly applied?: boolean;
+  };
 }
 
 export type Stored = {
@@ -21,34 +25,36 @@ export type Stored = {
   readonly lease?: string;
 };
 
-/** The one request that does an operation of the model `kubernetes`, other than a watch. */
+/** Maps an operation of the `kubernetes` model, except a watch, to one request. */
 export function requestOf({ f, key = '', value }: Invocation, serializable: boolean): Request {
   switch (f) {
     case 'list':
       return {
         path: '/v3/kv/range',
         body: { ...under(key), serializable },
-        told: (answer) => ({ value: { ...revisionOf(answer), objects: objectsOf(key, answer) } }),
+        parseResponse: (response) => ({
+          value: { ...revisionOf(response), objects: parseObjects(key, response) },
+        }),
       };
     case 'grant':
       return {
         path: '/v3/lease/grant',
         body: { TTL: value ?? LASTING_SECONDS },
-        told: (answer) => ({ value: String(answer['ID']) }),
+        parseResponse: (response) => ({ value: String(response['ID']) }),
       };
     case 'revoke':
       return {
         path: '/v3/lease/revoke',
         body: { ID: value },
-        told: (answer) => ({ value: revisionOf(answer) }),
+        parseResponse: (response) => ({ value: revisionOf(response) }),
       };
     default:
-      return guarded(f, key, fieldsOf(value) ?? {});
+      return writeIf(f, key, fieldsOf(value) ?? {});
   }
 }
 
-/** Compares `mod_revision`, which is 0 for an absent key. If it differs, the object is read instead. */
-function guarded(f: string, namespace: string, { name, mod, value, lease }: Fields): Request {
+/** Writes if `mod_revision` (0 for an absent key) matches, and otherwise reads the object. */
+function writeIf(f: string, namespace: string, { name, mod, value, lease }: Fields): Request {
   const key = toBase64(`${namespace}/${String(name)}`);
   const change =
     f === 'delete'
@@ -61,22 +67,22 @@ function guarded(f: string, namespace: string, { name, mod, value, lease }: Fiel
       success: [change],
       failure: [{ request_range: { key } }],
     },
-    told(answer) {
-      if (answer['succeeded'] === true) return { value: revisionOf(answer) };
-      const range = fieldsOf(recordsOf(answer['responses'])[0]?.['response_range']) ?? {};
+    parseResponse(response) {
+      if (response['succeeded'] === true) return { value: revisionOf(response) };
+      const range = fieldsOf(recordsOf(response['responses'])[0]?.['response_range']) ?? {};
       return {
-        value: { ...revisionOf(answer), objects: objectsOf(namespace, range) },
+        value: { ...revisionOf(response), objects: parseObjects(namespace, range) },
         applied: false,
       };
     },
   };
 }
 
-function revisionOf(answer: Fields): { readonly revision: number } {
-  return { revision: numberOf(headerOf(answer)['revision']) };
+function revisionOf(response: Fields): { readonly revision: number } {
+  return { revision: numberOf(headerOf(response)['revision']) };
 }
 
-function objectsOf(namespace: string, range: Fields): readonly Stored[] {
+function parseObjects(namespace: string, range: Fields): readonly Stored[] {
   return recordsOf(range['kvs']).map((pair) => storedOf(namespace, pair));
 }
 
@@ -84,16 +90,12 @@ export function storedOf(namespace: string, { key, value, mod_revision, lease }:
   return {
     name: fromBase64(key).slice(namespace.length + 1),
     mod: numberOf(mod_revision),
-    value: decoded(fromBase64(value)),
+    value: decodeValue(fromBase64(value)),
     ...(typeof lease === 'string' && lease !== '0' ? { lease } : {}),
   };
 }
 
-/** A damaged value stays a text, so that the checker finds that nobody wrote it. */
-function decoded(text: string): Json {
-  try {
-    return (JSON.parse(text) as Json) ?? text;
-  } catch {
-    return text;
-  }
+/** Returns a corrupt value as a string, so that the checker reports it as never written. */
+function decodeValue(text: string): Json {
+  return (tryParseJson(text) as Json | undefined) ?? text;
 }

@@ -3,18 +3,18 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { LaunchRequest, LaunchSpec } from '../../../contracts/target.ts';
 import { defined } from '../../../lib/assert.ts';
-import { UserError } from '../../../lib/user-error.ts';
+import { usageError } from '../../../lib/failure-message.ts';
 import { requireServer } from '../../sql/program.ts';
 import type { Tunables } from '../../sql/settings.ts';
 import type { Programs } from '../launch.ts';
 import type { PatroniNode } from './config.ts';
 import { networkOf } from './network.ts';
 
-const KEEPER = fileURLToPath(new URL('./keeper.ts', import.meta.url));
+const WRAPPER_PATH = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
 
-/** What `keeper.ts` is told. */
+/** The argument of `wrapper.ts`. */
 export interface KeptPatroni extends PatroniNode {
-  /** Their folder is `usr/bin` of the packages. */
+  /** The programs in the packages' `usr/bin`. */
   readonly programs: Programs;
   readonly dataDir: string;
 }
@@ -22,14 +22,13 @@ export interface KeptPatroni extends PatroniNode {
 /** Each cluster's key and certificate, as PEM. */
 const identities = new Map<string, string>();
 
-/** The command of a node on this machine. */
-export function patroniNode(request: LaunchRequest, tunables: Tunables): LaunchSpec {
+/** Returns the command of a node on this machine. */
+export function patroniNode(request: LaunchRequest, config: Tunables): LaunchSpec {
   const { node, clusterId, dataDir, peers } = request;
   if (peers.length === 0) {
-    throw new UserError({
-      kind: 'usage',
+    throw usageError({
       code: 'GONG-E531',
-      what: 'Patroni needs a standby',
+      what: 'Patroni requires a standby',
       why: 'the run has one node, which is the primary',
       fix: 'pass --nodes 3, or test one server with --target postgres',
     });
@@ -39,23 +38,23 @@ export function patroniNode(request: LaunchRequest, tunables: Tunables): LaunchS
   const programs = { folder: path.dirname(file), env, root, moreFolders: ['usr/bin'] };
   const cluster = JSON.stringify([clusterId, network.etcdHosts]);
   if (!identities.has(cluster)) identities.set(cluster, newIdentity(programs, network.etcdHosts));
-  const kept: KeptPatroni = { node, network, tunables, programs, dataDir: path.resolve(dataDir) };
+  const launch: KeptPatroni = { node, network, config, programs, dataDir: path.resolve(dataDir) };
   return {
     command: process.execPath,
-    args: [KEEPER, JSON.stringify(kept)],
+    args: [WRAPPER_PATH, JSON.stringify(launch)],
     // Other users can read a process's arguments, but not its environment.
-    env: { GONG_PATRONI_KEY: defined(identities.get(cluster), 'set above') },
+    env: { GONG_PATRONI_KEY: defined(identities.get(cluster), 'the cluster has a certificate') },
     hasDetachedChildren: true,
   };
 }
 
-/** Whoever writes to etcd or logs in as superuser can run commands. So both ask for this certificate. */
+/** Creates the certificate that guards etcd and the superuser, which can both run commands. */
 function newIdentity({ folder, env }: Programs, hosts: readonly string[]): string {
   const args = [
     'req -x509 -config /dev/null -subj /CN=postgres -days 365',
     '-newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -keyout -',
     '-addext basicConstraints=CA:TRUE',
     `-addext subjectAltName=${hosts.map((host) => `IP:${host}`).join(',')}`,
-  ].flatMap((words) => words.split(' '));
+  ].flatMap((line) => line.split(' '));
   return execFileSync(path.join(folder, 'openssl'), args, { env, encoding: 'utf8', stdio: 'pipe' });
 }

@@ -2,16 +2,15 @@ import type Redlock from 'redlock';
 import type { Json } from '../../../../checker/index.ts';
 import type { Client, Completion, Invocation } from '../../../contracts/client.ts';
 import { Connection, countdown } from '../connection.ts';
-import type { Grants } from './grants.ts';
-import { ScriptServer } from './server.ts';
+import { isRefusal, type Reply } from '../reply.ts';
 
-/** Every lock of Redlock expires. Thirty days stand for one that does not: no run is that long. */
-const FOR_GOOD_MS = 30 * 24 * 3_600_000;
-/** The package waits for all servers, so a silent one gets only this share of an operation's time. */
-const SERVER_SHARE = 1 / 5;
+/** Every Redlock lock expires, so 30 days, longer than any run, stands for "never". */
+const NO_EXPIRY_MS = 30 * 24 * 3_600_000;
+/** The library waits for all servers, so each gets only this share of an operation's time. */
+const SERVER_TIMEOUT_SHARE = 1 / 5;
 
-/** What one operation works with. */
-interface Attempt {
+/** The context of one lock operation. */
+interface LockOperation {
   readonly redlock: Redlock;
   readonly servers: readonly ScriptServer[];
   readonly key: string;
@@ -19,11 +18,11 @@ interface Attempt {
 }
 
 /**
- * An application that takes locks with the package. It stands for one on the machine of its node: it reaches the
- * other servers through that node's links, and does nothing while the node is down.
+ * Models an application that uses the Redlock library on its node's machine: it reaches other
+ * servers through that node's links, and does nothing while the node is down.
  *
- * It holds a lock from the grant until it begins to release it, or until the time that the package named is over.
- * The history says only that, because Redlock promises only that no two hold a lock at once.
+ * A lock counts as held from its grant until its release starts or its validity time ends. The
+ * history records only that, because Redlock guarantees only mutual exclusion.
  */
 export class LockClient implements Client {
   readonly #own: Connection;
@@ -40,20 +39,21 @@ export class LockClient implements Client {
     const leftNs = countdown(deadlineNs);
     const { default: Package } = await import('redlock');
     const ping = await this.#own.exchange(['PING'], leftNs() / 2);
-    // Nothing about the lock was sent yet.
+    // No lock request has been sent yet.
     if (ping.type !== 'reply') return { type: 'fail', error: ping.error };
-    const timeoutNs = (): number => Math.min(leftNs(), deadlineNs * SERVER_SHARE);
+    const timeoutNs = (): number => Math.min(leftNs(), deadlineNs * SERVER_TIMEOUT_SHARE);
     const servers = this.#all.map((connection) => new ScriptServer(connection, timeoutNs));
     const attempt = { redlock: new Package(servers, { retryCount: 0 }), servers, key, value };
     if (f === 'acquire') return this.#acquire(attempt);
     const [token, leaseMs = null]: readonly Json[] = Array.isArray(value) ? value : [value];
     const lock = this.#grants.take(key, Number(token));
-    // The package needs the object of a grant, so nothing can be sent.
-    if (lock === undefined) return { type: 'fail', error: 'this grant is over or in use' };
+    // The library needs the grant's lock object, so nothing can be sent.
+    if (lock === undefined)
+      return { type: 'fail', error: 'the grant has ended or another operation is using it' };
     if (lock.expiration <= Date.now()) return { type: 'ok', value, applied: false };
     if (f === 'release') return release(attempt, lock);
-    // A lock that does not expire has no time to extend: its holder just keeps it.
-    if (leaseMs !== null && !(await isExtended(attempt, lock, Number(leaseMs)))) {
+    // A lock without expiry needs no extension.
+    if (leaseMs !== null && !(await tryExtend(attempt, lock, Number(leaseMs)))) {
       return { type: 'ok', value, applied: false };
     }
     this.#grants.keep(key, lock, Number(token));
@@ -64,50 +64,114 @@ export class LockClient implements Client {
     await Promise.all(this.#all.map((connection) => connection[Symbol.asyncDispose]()));
   }
 
-  async #acquire({ redlock, servers, key, value }: Attempt): Promise<Completion> {
-    const lock = await redlock.lock(key, Number(value ?? FOR_GOOD_MS)).catch(refused);
+  async #acquire({ redlock, servers, key, value }: LockOperation): Promise<Completion> {
+    const lock = await redlock.lock(key, Number(value ?? NO_EXPIRY_MS)).catch(ignoreLockError);
     if (lock !== undefined) return { type: 'ok', value: this.#grants.keep(key, lock) };
-    const answers = servers.filter(({ first }) => typeof first === 'number').length;
-    if (answers > servers.length / 2 && this.#grants.isHeld(key)) {
+    const responses = servers.filter(({ first }) => typeof first === 'number').length;
+    if (responses > servers.length / 2 && this.#grants.isHeld(key)) {
       return { type: 'ok', value: null, applied: false };
     }
-    // Redlock may refuse a free lock, as when votes are split. Whatever servers do later, nobody got it.
-    return { type: 'fail', error: `not granted: ${votesOf(servers)}` };
+    // Redlock may deny a free lock, as on a split vote. The lock was certainly not granted.
+    return { type: 'fail', error: `not granted: ${formatVotes(servers)}` };
   }
 }
 
 async function release(
-  { redlock, servers, value }: Attempt,
+  { redlock, servers, value }: LockOperation,
   lock: Redlock.Lock,
 ): Promise<Completion> {
-  const done = await redlock.unlock(lock).then(() => true, refused);
-  // Without a majority of answers the lock may be free, or become free later.
+  const done = await redlock.unlock(lock).then(() => true, ignoreLockError);
+  // Without a majority of replies, the lock may be free now or become free later.
   return done === true
     ? { type: 'ok', value }
-    : { type: 'info', error: `not released: ${votesOf(servers)}` };
+    : { type: 'info', error: `not released: ${formatVotes(servers)}` };
 }
 
-/** False when the lock is lost: the package gives it up when an extension fails. */
-async function isExtended(
-  { redlock }: Attempt,
+/** Returns false when the lock is lost: the library releases it after a failed extension. */
+async function tryExtend(
+  { redlock }: LockOperation,
   lock: Redlock.Lock,
   leaseMs: number,
 ): Promise<boolean> {
   const { expiration } = lock;
-  const extended = await redlock.extend(lock, leaseMs).catch(refused);
-  // If its time ran out meanwhile, another client may have had it in between.
+  const extended = await redlock.extend(lock, leaseMs).catch(ignoreLockError);
+  // If the lock expired meanwhile, another client may have held it in between.
   return extended !== undefined && Date.now() < expiration;
 }
 
-/** The package reports a missing majority as a `LockError`. Anything else is a bug. */
-function refused(error: unknown): undefined {
+/** The library reports a missing majority as a `LockError`. Any other error is a bug. */
+function ignoreLockError(error: unknown): undefined {
   if (error instanceof Error && error.name === 'LockError') return undefined;
   throw error;
 }
 
-function votesOf(servers: readonly ScriptServer[]): string {
-  const answers = servers.map(({ first }) => first);
-  const error = answers.find((one) => one instanceof Error);
-  const votes = `${answers.filter((one) => one === 1).length} of ${servers.length} servers agreed`;
+function formatVotes(servers: readonly ScriptServer[]): string {
+  const responses = servers.map(({ first }) => first);
+  const error = responses.find((one) => one instanceof Error);
+  const votes = `${responses.filter((one) => one === 1).length} of ${servers.length} servers agreed`;
   return error === undefined ? votes : `${votes} (${error.message})`;
+}
+
+type ScriptArgs = readonly Redlock.EvalArg[];
+type Callback = (error: Error | null, reply: Reply) => void;
+
+/** Adapts a Redis connection to the library's interface for one operation, without retries. */
+class ScriptServer implements Redlock.CompatibleRedisClient {
+  /** The reply or error of the operation's first script. */
+  first: Reply | Error | undefined;
+  readonly #connection: Connection;
+  readonly #timeoutNs: () => number;
+
+  constructor(connection: Connection, timeoutNs: () => number) {
+    this.#connection = connection;
+    this.#timeoutNs = timeoutNs;
+  }
+
+  evalsha(hash: string, args: ScriptArgs, callback: Callback): void {
+    void this.#run(['EVALSHA', hash, ...args], callback);
+  }
+
+  eval(args: ScriptArgs, callback?: Callback): void {
+    void this.#run(['EVAL', ...args], callback);
+  }
+
+  async #run(command: ScriptArgs, callback?: Callback): Promise<void> {
+    const sent = await this.#connection.exchange(command.map(String), this.#timeoutNs());
+    const reply = sent.type === 'reply' ? sent.reply : { refusal: sent.error };
+    const error = isRefusal(reply) ? new Error(reply.refusal) : null;
+    // After NOSCRIPT, the library sends the full script.
+    if (error?.message.startsWith('NOSCRIPT') !== true) this.first ??= error ?? reply;
+    callback?.(error, error === null ? reply : null);
+  }
+}
+
+/**
+ * The locks that a run's clients hold. Redlock has no fencing tokens, so these sequential numbers
+ * only identify grants in the history.
+ */
+export class Grants {
+  readonly #byKey = new Map<string, Map<number, Redlock.Lock>>();
+  #last = 0;
+
+  /** Stores a lock, by default under a new token, and returns the token. */
+  keep(key: string, lock: Redlock.Lock, token: number = ++this.#last): number {
+    const held = this.#byKey.get(key) ?? new Map<number, Redlock.Lock>();
+    this.#byKey.set(key, held.set(token, lock));
+    return token;
+  }
+
+  /** Removes and returns a lock, so that only one operation uses it at a time. */
+  take(key: string, token: number): Redlock.Lock | undefined {
+    const held = this.#byKey.get(key);
+    const lock = held?.get(token);
+    held?.delete(token);
+    if (held?.size === 0) this.#byKey.delete(key);
+    return lock;
+  }
+
+  /** Returns whether a client holds an unexpired lock on this key. */
+  isHeld(key: string): boolean {
+    const locks = [...(this.#byKey.get(key)?.values() ?? [])];
+    return locks.some(({ expiration }) => expiration > Date.now());
+  }
 }

@@ -1,20 +1,19 @@
 /**
- * Calls the user's fault scripts for gong, as a process of its own, and guards them: when gong is gone,
- * whatever ended it, it kills the script that runs, calls `heal` of every script, and ends. A cut that
- * stays behind on somebody's cluster is the worst that a fault can leave.
+ * The watchdog process, which runs the user's fault scripts. If Gong dies, the watchdog kills the
+ * running script, calls `heal` on every script and exits, so that no fault stays on the cluster.
  */
 import { assertNever } from '../../lib/assert.ts';
 import type { FromGuardian, GuardianParts, ToGuardian } from './hook-protocol.ts';
 import { callScript, isGroupAlive, killGroup, type ScriptCall } from './script-call.ts';
 
-// The other end is Gong's own, of the same version: what it sends is what the types say.
-const parts = JSON.parse(process.argv[2] ?? '') as GuardianParts;
+// The parent is the same version of Gong, so its input needs no validation.
+const options = JSON.parse(process.argv[2] ?? '') as GuardianParts;
 let current: ScriptCall | undefined;
 let isEnding = false;
-/** Groups of scripts that left somebody running in the background: they go at the end. */
-const left = new Set<number>();
+/** Process groups in which scripts left background processes. They are killed at exit. */
+const backgroundGroups = new Set<number>();
 
-/** Resolves when gong will read it, whatever becomes of this process; never, if gong is gone. */
+/** Resolves once the message is in the IPC channel. Never resolves if Gong has exited. */
 function send(message: FromGuardian): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   if (process.connected) {
@@ -26,12 +25,12 @@ function send(message: FromGuardian): Promise<void> {
 }
 
 async function call(message: Extract<ToGuardian, { type: 'call' }>): Promise<void> {
-  const { id, script, words, env } = message;
-  const { limitMs, logFile } = parts;
+  const { id, script, args, env } = message;
+  const { limitMs, logFile } = options;
   const running = callScript({
     script,
-    words,
-    env: { ...parts.env, ...env },
+    args,
+    env: { ...options.env, ...env },
     limitMs,
     logFile,
     announce: (pid) => send({ type: 'called', id, pid }),
@@ -39,41 +38,41 @@ async function call(message: Extract<ToGuardian, { type: 'call' }>): Promise<voi
   current = running;
   const end = await running.ended;
   if (current === running) current = undefined;
-  keep(running);
+  trackBackgroundGroup(running);
   void send({ type: 'ended', id, end });
 }
 
-function keep({ pid }: ScriptCall): void {
-  if (pid !== undefined && isGroupAlive(pid)) left.add(pid);
+function trackBackgroundGroup({ pid }: ScriptCall): void {
+  if (pid !== undefined && isGroupAlive(pid)) backgroundGroups.add(pid);
 }
 
-function killLeft(): void {
-  for (const pid of left) killGroup(pid);
+function killBackgroundGroups(): void {
+  for (const pid of backgroundGroups) killGroup(pid);
 }
 
-/** Gong is gone, or somebody wants this process to end: heal, whatever was going on. */
+/** Heals all scripts and exits. Called when Gong dies or this process gets a termination signal. */
 async function heal(): Promise<void> {
   if (isEnding) return;
   isEnding = true;
   try {
     current?.kill();
     await current?.ended;
-    for (const script of parts.scripts) {
-      const { env, limitMs, logFile } = parts;
-      const healing = callScript({ script, words: ['heal'], env, limitMs, logFile });
+    for (const script of options.scripts) {
+      const { env, limitMs, logFile } = options;
+      const healing = callScript({ script, args: ['heal'], env, limitMs, logFile });
       await healing.ended;
-      keep(healing);
+      trackBackgroundGroup(healing);
     }
   } finally {
-    killLeft();
+    killBackgroundGroups();
     process.exit(0);
   }
 }
 
-/** Everything has healed. */
+/** Exits without healing, because Gong has already healed all faults. */
 function release(): void {
   isEnding = true;
-  killLeft();
+  killBackgroundGroups();
   process.exit(0);
 }
 

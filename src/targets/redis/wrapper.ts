@@ -1,4 +1,4 @@
-/** Runs a server or a Sentinel behind a relay: `node keeper.ts JSON`. */
+/** Runs a Redis server or Sentinel behind a relay. Usage: `node wrapper.ts JSON`. */
 import { existsSync, renameSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SECOND } from '../../lib/duration.ts';
@@ -9,19 +9,19 @@ import { Connection } from './connection.ts';
 import type { KeptRedis } from './launch.ts';
 import { isRefusal } from './reply.ts';
 
-// Gong's own launch wrote it.
-const kept = JSON.parse(process.argv[2] ?? '') as KeptRedis;
-const { config, server, setup } = kept;
+// Gong generated this argument, so it needs no validation.
+const launch = JSON.parse(process.argv[2] ?? '') as KeptRedis;
+const { config, server, setup } = launch;
 if (config !== undefined && !existsSync(config.file)) {
-  // A kill must not leave an empty file: a replica would start as a primary.
+  // Write atomically: with an empty file after a kill, a replica would start as a primary.
   writeFileSync(`${config.file}.new`, `${config.lines.join('\n')}\n`, { flush: true });
   renameSync(`${config.file}.new`, config.file);
 }
-if (kept.relay === undefined) await relay(kept.behindLinks, () => open(server));
-else await startRelay(kept.relay);
-await Promise.all([runToEnd(kept), sendSetup()]);
+if (launch.relay === undefined) await relay(launch.behindLinks, () => open(server));
+else await startRelay(launch.relay);
+await Promise.all([runToEnd(launch), sendSetup()]);
 
-/** Tries until the program listens. */
+/** Sends the setup command, retrying until the server listens. */
 async function sendSetup(): Promise<void> {
   if (setup === undefined) return;
   await using connection = new Connection(`redis://${server.host}:${server.port}`);
