@@ -139,7 +139,7 @@ function optionsFor(address: string, start: string | undefined): Record<string, 
       code: 'GONG-E387',
       what: `--address ${address} is not an HTTP URL`,
       why: 'gong init generates targets only for HTTP stores',
-      fix: `for example --address ${USUAL.address}; for other protocols see docs/own-store.md`,
+      fix: `for example --address ${USUAL.address}; for other protocols see docs/guides/own-store.md`,
     });
   }
   if (start === undefined) return { endpoints: address.replace(/\/+$/, '') };

@@ -10,7 +10,7 @@ import { runInContainer } from '../../clusters/docker/testing/run-in-container.t
 import { readSuite } from './suite.ts';
 
 const ROOT = path.resolve(import.meta.dirname, '../../..');
-const MANIFEST = readFileSync(path.join(ROOT, 'docs/kubernetes-job.yaml'), 'utf8');
+const MANIFEST = readFileSync(path.join(ROOT, 'docs/guides/kubernetes-job.yaml'), 'utf8');
 
 /** Returns the schema violations and unknown fields that Kubernetes would reject. */
 function problemsOf(manifest: string): readonly string[] {

@@ -7,10 +7,10 @@ import { NodeMetrics } from './metrics.ts';
 import { ROUTES } from './routes/index.ts';
 
 const DOCS = path.join(import.meta.dirname, '../../../docs');
-const NODE_PAGE = path.join(DOCS, 'node.md');
-const API = fs.readFileSync(path.join(DOCS, 'node-api.md'), 'utf8');
+const NODE_PAGE = path.join(DOCS, 'raft/node.md');
+const API = fs.readFileSync(path.join(DOCS, 'raft/api.md'), 'utf8');
 
-test('the settings table in docs/node.md matches the node (vitest -u updates it)', async () => {
+test('the settings table in docs/raft/node.md matches the node (vitest -u updates it)', async () => {
   const settings = table([
     ['setting', 'default', 'takes', 'meaning'],
     ...TUNABLES.map(({ name, fallback, form, meaning }) => [
@@ -24,7 +24,7 @@ test('the settings table in docs/node.md matches the node (vitest -u updates it)
   await expect(replaceBlock(page, 'settings', settings)).toMatchFileSnapshot(NODE_PAGE);
 });
 
-test('docs/node-api.md documents every API route', () => {
+test('docs/raft/api.md documents every API route', () => {
   const rows = API.split('\n').filter((line) => /^\| `(GET|POST|PUT|DELETE) /.test(line));
   const told = rows.join('\n');
   for (const name of [...ROUTES.keys(), 'cluster/members', 'status', 'config', 'metrics']) {
@@ -32,7 +32,7 @@ test('docs/node-api.md documents every API route', () => {
   }
 });
 
-test('docs/node-api.md documents exactly the metrics that the node exports', () => {
+test('docs/raft/api.md documents exactly the metrics that the node exports', () => {
   const metrics = new NodeMetrics();
   const never = (): never => {
     throw new Error('the status must not be read before a scrape');

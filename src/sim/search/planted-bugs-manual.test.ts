@@ -15,8 +15,8 @@ import { nodesOf, type Scenario } from './scenario.ts';
 import { readScenarioFile } from './scenario-file.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
-const BUGS = join(ROOT, 'docs/planted-bugs.md');
-const TRACES = join(ROOT, 'docs/simulator-traces.md');
+const BUGS = join(ROOT, 'docs/raft/planted-bugs.md');
+const TRACES = join(ROOT, 'docs/raft/simulator.md');
 const FORGET_VOTE = readScenarioFile(join(ROOT, 'src/sim/search/testdata/forget-vote.json'));
 /** The simulated time, in seconds, at which the documented trace excerpt starts. */
 const STORY_BEGINS = 0.476;
@@ -40,7 +40,7 @@ async function traced(
   return { lines, run };
 }
 
-test('the table in docs/planted-bugs.md matches the code (vitest -u updates it)', async () => {
+test('the table in docs/raft/planted-bugs.md matches the code (vitest -u updates it)', async () => {
   const bugs = table([
     [
       'planted bug',
@@ -57,7 +57,7 @@ test('the table in docs/planted-bugs.md matches the code (vitest -u updates it)'
   await expect(page).toMatchFileSnapshot(BUGS);
 });
 
-test('the trace in docs/simulator-traces.md matches its scenario (vitest -u updates it)', async () => {
+test('the trace in docs/raft/simulator.md matches its scenario (vitest -u updates it)', async () => {
   const { lines, run } = await traced(FORGET_VOTE, 'forget-vote');
   // If a simulator change makes this run pass, shrink a new failing scenario.
   expect(run.violation?.invariant).toBe('vote-kept');

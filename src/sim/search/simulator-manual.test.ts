@@ -4,9 +4,9 @@ import { expect, test } from 'vitest';
 import { INVARIANTS } from '../invariants/report.ts';
 import { replaceBlock, table } from '../../dev/testing/markdown.ts';
 
-const PAGE = join(import.meta.dirname, '../../../docs/simulator.md');
+const PAGE = join(import.meta.dirname, '../../../docs/raft/simulator.md');
 
-test('the invariant table in docs/simulator.md matches the code (vitest -u updates it)', async () => {
+test('the invariant table in docs/raft/simulator.md matches the code (vitest -u updates it)', async () => {
   const invariants = table([
     ['invariant', 'what must hold', 'source'],
     ...Object.entries(INVARIANTS).map(([name, { description, section }]) => [

@@ -73,7 +73,7 @@ interface Lane {
 
 /**
  * Writes the events of a simulated cluster as lines of text. The same run always gives the same
- * bytes. docs/simulator-traces.md describes the format.
+ * bytes. docs/raft/simulator.md describes the format.
  */
 export class Trace implements SimObserver {
   readonly #options: TraceOptions;

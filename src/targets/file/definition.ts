@@ -4,7 +4,7 @@ import { usageError } from '../../lib/failure-message.ts';
 import type { NodeRole } from '../../lib/roles.ts';
 import type { UserError } from '../../lib/user-error.ts';
 
-const SEE_DOCS = 'see docs/own-store.md';
+const SEE_DOCS = 'see docs/guides/own-store.md';
 
 /** Returns the error for a target member that is missing or has the wrong type. */
 function badMember(file: string, member: string, why: string): UserError {

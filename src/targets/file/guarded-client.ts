@@ -166,7 +166,7 @@ export class GuardedClient implements Client {
       code: 'GONG-E144',
       what: `${this.#code.file}: connect ${why}`,
       why: 'connect must return a client, or a promise that rejects if the node is unreachable',
-      fix: 'correct connect in the target file; see docs/own-store.md',
+      fix: 'correct connect in the target file; see docs/guides/own-store.md',
       cause,
     });
   }

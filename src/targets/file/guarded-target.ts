@@ -93,7 +93,7 @@ function targetError(code: UserCode, what: string, cause?: unknown): UserError {
     code: 'GONG-E144',
     what: `${code.file}: ${what}`,
     why: 'Gong cannot continue without a valid return value',
-    fix: 'correct the function in the target file; see docs/own-store.md',
+    fix: 'correct the function in the target file; see docs/guides/own-store.md',
     cause,
   });
 }

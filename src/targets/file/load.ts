@@ -100,6 +100,6 @@ function noTargetError(specifier: string, names: readonly string[]): UserError {
       exportNames.length === 0
         ? 'the file has no exports'
         : `the file exports ${exportNames.join(', ')}`,
-    fix: 'add the export: export const target = { … }; see docs/own-store.md',
+    fix: 'add the export: export const target = { … }; see docs/guides/own-store.md',
   });
 }

@@ -12,7 +12,7 @@ import { rowsOf, withKeptRows, withTable } from './table.ts';
 import { runTrials } from './trials.ts';
 import { errorMessage } from '../../../lib/text.ts';
 
-const PAGE = path.join(ROOT, 'docs/systems.md');
+const PAGE = path.join(ROOT, 'docs/systems/index.md');
 
 const say = (line: string): void => void process.stderr.write(`${line}\n`);
 

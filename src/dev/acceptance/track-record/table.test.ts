@@ -4,7 +4,7 @@ import { ROOT } from '../gong.ts';
 import { argsOf, CASES } from './cases.ts';
 import { rowsOf, withKeptRows, withTable } from './table.ts';
 
-const page = readFileSync(`${ROOT}/docs/systems.md`, 'utf8');
+const page = readFileSync(`${ROOT}/docs/systems/index.md`, 'utf8');
 
 test('a track-record row marks an unexpected result and excludes the operations of that run', () => {
   const of = { name: 'store', target: 'store', promise: 'linearizable', flags: '' };

@@ -43,7 +43,7 @@ export async function readConfig(named?: string): Promise<ReadConfig | undefined
     code: 'GONG-E381',
     what: `invalid configuration in ${file}${place}`,
     why,
-    fix: 'correct the file; docs/nightly.md lists the valid properties',
+    fix: 'correct the file; docs/guides/nightly.md lists the valid properties',
   });
 }
 
@@ -71,7 +71,7 @@ async function loaded(
       code: 'GONG-E380',
       what: `cannot load ${file}`,
       why: cause instanceof Error ? (cause.message.split('\n')[0] ?? '') : String(cause),
-      fix: 'correct the file; docs/nightly.md starts with a working example',
+      fix: 'correct the file; docs/guides/nightly.md starts with a working example',
       cause,
     });
   }
